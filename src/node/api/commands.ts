@@ -46,6 +46,7 @@ export interface Commands<Command, Result> {
    * before the call; `consistency` and `maxStalenessMs` allow cheaper reads. Works on any node.
    * @param query - reads the state, and returns what you want to know. No command is applied while it runs; if it returns a promise, the
    *   next command waits until that settles or the deadline passes. It runs in the caller's async context. With `consistency: 'lease'` it may run twice
+   * @returns a deep copy of the plain data that `query` returned, and the index of the state that it saw
    * @throws RaftError RAFT_NO_LEADER, RAFT_TIMEOUT, RAFT_STALE (only with `maxStalenessMs`), RAFT_OVERLOADED, RAFT_ABORTED, RAFT_STOPPED,
    *   RAFT_NOT_MEMBER, RAFT_DIVERGED, RAFT_INVALID_OPTION; also what `query` throws
    * @example

@@ -1,5 +1,5 @@
-// Copies the plain data in the result of `apply`, so that later commands can't change what a caller gets, and a caller
-// can't change a replica.
+// Copies the plain data in the result of `apply` or of a query, so that later commands can't change what a caller gets,
+// and a caller can't change a replica.
 import { isObject, unguardedMethodsOf } from '../../base/values.js'
 import { hasHiddenKey, kindOfObject, setField } from './plain-data.js'
 
@@ -12,17 +12,23 @@ type Link = (copyOf: (value: unknown, isFromGetter?: boolean) => unknown) => voi
  */
 export function copyResult<Result>(result: Result): Result {
   if (!isObject(result)) return result
-  const links: Link[] = []
-  const root = tryShallowCopy(result, links)
-  // Most results are flat, and need no table of copies.
-  if (links.length === 0) return root as Result
   try {
-    copyNested(links, new Map([[result, root]]))
+    // Most results are flat object literals, and this path takes two thirds of the time of the general one.
+    const clone = Object.getPrototypeOf(result) === Object.prototype ? cloneObject(result) : null
+    if (clone !== null && isFlat(clone)) return clone as Result
+    const links: Link[] = []
+    const root = clone === null ? shallowCopy(result, links) : linkFields({ source: result, target: clone }, links)
+    if (links.length > 0) copyNested(links, new Map([[result, root]]))
     return root as Result
   } catch {
-    // The result has more objects than a Map can hold, which is 2^24 in V8.
+    // The result can't be read, or has more objects than a Map can hold, which is 2^24 in V8.
     return result
   }
+}
+
+function isFlat(object: Record<string, unknown>): boolean {
+  for (const key in object) if (isObject(object[key])) return false
+  return true
 }
 
 /** Follows getters only one level deep, because each may create an object with another getter, without end. */
@@ -53,7 +59,7 @@ function tryShallowCopy(value: object, links: Link[]): object {
 function shallowCopy(value: object, links: Link[]): object {
   switch (kindOfObject(value)) {
     case 'Object':
-      return copyObject(value as Record<string, unknown>, links)
+      return copyObject(value, links)
     case 'NullPrototype':
       return copyFields(value, Object.create(null) as object, links)
     case 'Array':
@@ -75,13 +81,21 @@ function shallowCopy(value: object, links: Link[]): object {
   }
 }
 
-function copyObject(object: Record<string, unknown>, links: Link[]): object {
-  const keys = Object.keys(object)
-  if (hasHiddenKey(object, keys)) return copyFields(object, {}, links)
-  // V8 clones an object in one step, which is several times faster than adding its fields.
-  const copy = { ...object }
-  for (const key of keys) if (isObject(copy[key])) linkField({ source: object, target: copy, key }, links)
-  return copy
+function copyObject(object: object, links: Link[]): object {
+  const clone = cloneObject(object)
+  return clone === null ? copyFields(object, {}, links) : linkFields({ source: object, target: clone }, links)
+}
+
+/** V8 clones an object in one step, which is several times faster than adding its fields. Null if it has a hidden key. */
+function cloneObject(object: object): Record<string, unknown> | null {
+  return hasHiddenKey(object, Object.keys(object)) ? null : { ...object }
+}
+
+function linkFields({ source, target }: { source: object; target: Record<string, unknown> }, links: Link[]): object {
+  for (const key in target) {
+    if (isObject(target[key]) && Object.hasOwn(target, key)) linkField({ source, target, key }, links)
+  }
+  return target
 }
 
 function copyArray(array: readonly unknown[], links: Link[]): unknown[] {

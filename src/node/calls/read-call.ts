@@ -3,6 +3,7 @@
 import { fromApplication } from '../../base/caller-stack.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
+import { copyResult } from '../application/copy-result.js'
 import type { ReadResult, ResolvedReadOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
@@ -36,7 +37,7 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
   takesLease: boolean
   /** Whether the read index came from this node's own lease, without a heartbeat round. */
   isByOwnLease: boolean = false
-  /** False for the node's own reads, such as that of a backup. */
+  /** False for the node's own reads, such as that of a backup, whose results aren't copied. */
   isOfClient: boolean = false
   #isRunning = false
   #onEnd: (() => void) | undefined
@@ -71,12 +72,15 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
       this.reject(fromApplication(error))
       return undefined
     }
-    if (pending === undefined) {
-      this.#answer({ value, index })
-      return undefined
-    }
+    if (pending !== undefined) return this.#answerLater(pending, index)
+    this.#answer(value, index)
+    return undefined
+  }
+
+  /** A separate method, because its closures would make V8 allocate a context for every read. */
+  #answerLater(pending: Promise<unknown>, index: LogIndex): Promise<void> {
     pending.then(
-      (settled) => this.#answer({ value: settled, index }),
+      (settled) => this.#answer(settled, index),
       (error) => this.reject(fromApplication(error)),
     )
     // An async query blocks the next apply, but only until the read call settles. Even if the query hangs, the call
@@ -90,9 +94,11 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
    * Resolves the call. If the lease expired during the query, reruns the query instead, confirmed by a heartbeat round
    * (H68).
    */
-  #answer(result: ReadResult<unknown>): void {
-    if (this.isSettled || !this.isByOwnLease || this.#owner.holdsLease()) {
-      this.resolve(result)
+  #answer(value: unknown, index: LogIndex): void {
+    if (this.isSettled) return
+    if (!this.isByOwnLease || this.#owner.holdsLease()) {
+      // Commands wait until the call settles, so the copy shows the state at `index`, also after an async query.
+      this.resolve({ value: this.isOfClient ? copyResult(value) : value, index })
       return
     }
     this.#isRunning = false

@@ -39,6 +39,11 @@ export class Reads implements ReadOwner {
   #dueAt: LogIndex = Number.POSITIVE_INFINITY
   #retryTimer: Timer | undefined
   #pendingCount = 0
+  /**
+   * When the previous query of this `runDue` returned, if it was timed. The next one is timed from then, because reading
+   * the clock costs more than a small query.
+   */
+  #returnedAt: number | null = null
   /** The commit index recovered from the stores at startup. No read sees an older state. */
   readonly #knownAtStart: LogIndex
 
@@ -131,9 +136,11 @@ export class Reads implements ReadOwner {
     this.#waiting = []
     this.#dueAt = Number.POSITIVE_INFINITY
     const running: Promise<unknown>[] = []
+    this.#returnedAt = null
     for (const call of due) {
       if (call.isSettled) continue
       if (call.needsIndex > appliedIndex) {
+        this.#returnedAt = null
         this.#await(call, call.needsIndex)
         continue
       }
@@ -177,18 +184,30 @@ export class Reads implements ReadOwner {
 
   /** Runs a query, and times it unless it is the node's own, which a user couldn't make faster. */
   #run(call: ReadCall, appliedIndex: LogIndex): Promise<void> | undefined {
-    if (!call.isOfClient) return call.run(appliedIndex)
+    if (!call.isOfClient) {
+      this.#returnedAt = null
+      return call.run(appliedIndex)
+    }
     const { delays } = this.#runtime
     const { clock, blockedMs } = delays
-    const beganAt = clock.now()
+    const beganAt = this.#returnedAt ?? clock.now()
     const running = call.run(appliedIndex)
     const returnedAt = clock.now()
+    this.#returnedAt = returnedAt
     if (returnedAt - beganAt >= SLOW_CALL_MS) delays.recordCall('query', returnedAt - beganAt)
-    void running?.then(() => {
-      const tookMs = clock.now() - returnedAt - delays.blockedSince(blockedMs)
-      if (tookMs >= BLOCK_MS) delays.recordWait('query', tookMs)
-    })
+    if (running !== undefined) void this.#timeWait(running, { returnedAt, blockedMs })
     return running
+  }
+
+  /** A separate method, because a closure in `#run` would make V8 allocate a context for every read. */
+  async #timeWait(
+    running: Promise<void>,
+    { returnedAt, blockedMs }: Record<'returnedAt' | 'blockedMs', number>,
+  ): Promise<void> {
+    const { delays } = this.#runtime
+    await running
+    const tookMs = delays.clock.now() - returnedAt - delays.blockedSince(blockedMs)
+    if (tookMs >= BLOCK_MS) delays.recordWait('query', tookMs)
   }
 
   #admit(query: () => unknown, options: ResolvedReadOptions): ReadCall {

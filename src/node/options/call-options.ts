@@ -94,7 +94,7 @@ export interface Proposed<Result> {
 
 /** What `read` resolves with. */
 export interface ReadResult<T> {
-  /** What the query returned. */
+  /** What the query returned, with its plain data copied. */
   readonly value: T
   /** The last index that was applied when the query ran. */
   readonly index: LogIndex

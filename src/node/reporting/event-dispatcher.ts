@@ -117,7 +117,7 @@ export class EventDispatcher {
 
   #onLeader({ id, term }: NonNullable<Output['leader']>): void {
     const { state } = this.#runtime
-    const leader = id === null ? null : memberOf(state, id)
+    const leader = id === null ? null : structuredClone(memberOf(state, id))
     this.#nodeLogger.onLeader(id, term)
     this.#elections.onLeader(id, state.now)
     this.#add(() => this.#emit('leader', leader, term))

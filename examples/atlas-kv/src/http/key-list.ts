@@ -7,6 +7,7 @@ import type { HttpAppOptions } from './app-options.js'
 import { keyJson, valueJson } from './kv-json.js'
 import { readOptionsOf } from './kv-request.js'
 import type { CapturedKeys, Item, KeyRange, OrderedKeys } from './ordered-keys.js'
+import { readShared } from '../state-machine/read-shared.js'
 
 export const LIST_PARAMETERS: readonly string[] = ['prefix', 'after', 'limit']
 
@@ -19,7 +20,8 @@ export async function listKeys(c: Context, options: HttpAppOptions, orderedKeys:
   const { node, machine, readConsistency, makeRoom } = options
   const { search, searchParams } = new URL(c.req.url)
   const range = listQueryOf(search)
-  const read = await node.read(
+  const read = await readShared(
+    node,
     (): CapturedKeys => {
       const { state } = machine
       return { parts: state.database(0).capture(), now: state.logTime }

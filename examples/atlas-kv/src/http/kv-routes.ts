@@ -25,6 +25,7 @@ import {
 } from './kv-request.js'
 import { OrderedKeys } from './ordered-keys.js'
 import { BodyBudget, bodyOf } from './request-body.js'
+import { readShared } from '../state-machine/read-shared.js'
 
 /** A key is the whole rest of the path. Unlike a dot, `[^]` also matches a line break. */
 const KEY_PATH = '/kv/:key{[^]+}'
@@ -85,7 +86,7 @@ async function getKey(c: Context, options: HttpAppOptions): Promise<Response> {
   const { key, text } = keyOf(c.req.path)
   const readOptions = readOptionsOf(new URL(c.req.url).searchParams, options.readConsistency)
   const wanted = conditionOf(c.req.header('If-Match'), undefined)
-  const read = await options.node.read(() => options.machine.state.get(key), readOptions)
+  const read = await readShared(options.node, () => options.machine.state.get(key), readOptions)
   const entry = read.value
   c.header('X-Raft-Index', String(read.index))
   if (entry === null) throw new HttpError(404, 'NOT_FOUND', 'there is no such key')

@@ -247,10 +247,10 @@ export class RaftAtlas {
    */
   async get(key: string): Promise<string | null> {
     const bytes = await this.getBytes(key)
-    return bytes === null ? null : Buffer.from(bytes).toString()
+    return bytes === null ? null : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()
   }
 
-  /** Like `get`, but returns the raw bytes. */
+  /** Like `get`, but returns the raw bytes, which the caller may change. */
   async getBytes(key: string): Promise<Uint8Array | null> {
     const { readConsistency } = this.#options
     const read = await this.node.read(() => this.machine.state.get(keyOf(key)), { consistency: readConsistency })

@@ -1,6 +1,6 @@
 // The options of /kv requests: conditions, query parameters and key listing. No option is silently ignored.
 import type { Hono } from 'hono'
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { httpAppOf, SingleNode } from './single-node.js'
 
 const RAW = 'application/octet-stream'
@@ -22,6 +22,15 @@ async function send(method: string, path: string, headers: Record<string, string
 const statusOf = async (...request: Parameters<typeof send>): Promise<number> => (await send(...request)).status
 const put = (path: string, value: string, headers: Record<string, string> = {}) =>
   send('PUT', path, headers, JSON.stringify({ value }))
+
+it.each(['/kv/a', '/kv?prefix=a'])('GET %s gives the node nothing to copy', async (path) => {
+  await put('/kv/a', 'value')
+  const read = vi.spyOn(node, 'read')
+  expect((await send('GET', path)).text).toContain('value')
+  expect(read.mock.settledResults).toEqual([
+    { type: 'fulfilled', value: { value: undefined, index: expect.any(Number) } },
+  ])
+})
 
 describe('PUT with a JSON body', () => {
   it.each([

@@ -42,6 +42,15 @@ describe('RaftAtlas', () => {
     expect(await second.get('größe')).toBeNull()
   })
 
+  it('a caller that changes the bytes of getBytes leaves the stored value as it is', async () => {
+    const atlas = await createStandalone()
+    const value = 'v'.repeat(1_000)
+    await atlas.set('k', value)
+    const bytes = await atlas.getBytes('k')
+    bytes!.fill(0)
+    expect(await atlas.get('k')).toBe(value)
+  })
+
   it('RaftAtlas.set accepts a ttlMs of Number.MAX_SAFE_INTEGER', async () => {
     const atlas = await createStandalone()
     await atlas.set('k', 'v', { ttlMs: Number.MAX_SAFE_INTEGER })
