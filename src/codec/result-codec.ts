@@ -6,6 +6,7 @@ import type { Codec } from '../interfaces/codec.js'
 import { builtInCodecs } from './built-in-codecs.js'
 import { jsonResultCodec } from './json.js'
 import { msgpackResultCodec } from './msgpack.js'
+import { withOwnBytes } from './own-bytes.js'
 import { plainResult } from './plain-result.js'
 import { type PlainValueCodec, plainValue, tryPlainValue } from './plain-value.js'
 
@@ -13,9 +14,14 @@ import { type PlainValueCodec, plainValue, tryPlainValue } from './plain-value.j
 const MAX_RESULT_BYTES: number = 16 * 1024 * 1024
 
 const NOTHING = new Uint8Array(0)
+const BLANK = 0x20
+
+/** The way out for a result that isn't plain. */
+export const PLAIN_RESULT_ADVICE =
+  'return plain values from apply. A resultCodec could keep it, but is fixed for the life of the log'
 
 export interface ResultCodec<Result> extends Codec<Result> {
-  /** Like `encode`, but converts a result that isn't plain, instead of refusing it. Only the built-in codecs do that. */
+  /** Like `encode`, but stores blanks for a result that isn't plain, instead of throwing. Only the built-in codecs do that. */
   readonly store?: (result: Result) => EncodedResult
 }
 
@@ -23,13 +29,13 @@ export interface ResultCodec<Result> extends Codec<Result> {
 export interface EncodedResult {
   /**
    * What `data` holds: nothing if the command returned undefined (`none`), the encoded result (`value`), or, if the
-   * command ran but its result couldn't be encoded, the reason as UTF-8 (`unencodable`).
+   * command ran but its result couldn't be encoded, the reason as UTF-8, which may be blank (`unencodable`).
    */
   readonly type: 'none' | 'value' | 'unencodable'
   readonly data: Uint8Array
   /**
-   * Set if `data` holds a converted copy of the result: the first type that was converted, such as `Date`. It isn't
-   * replicated or persisted, so only a node that ran the command knows it, and it must never decide what is applied.
+   * If the result isn't plain: the first type in it that isn't, such as `Date`. It isn't replicated or persisted, so only
+   * a node that ran the command knows it, and it serves only to explain an error.
    */
   readonly convertedType?: string | undefined
 }
@@ -39,7 +45,7 @@ export interface EncodedResult {
  *
  * An encoded result must have the same size in every release, because each node sums the sizes of a session's stored
  * results to decide whether the session's next command runs. So here the built-in codecs don't use the longer encodings
- * that preserve -0 and a leading U+FEFF, and a result that isn't plain is stored as a converted copy.
+ * that preserve -0 and a leading U+FEFF, and a result that isn't plain takes the size of a converted copy.
  * @param warn - called for each value that is converted
  */
 export function resultCodecOf<Result>(codec: Codec<Result>, warn?: (message: string) => void): ResultCodec<Result> {
@@ -49,8 +55,8 @@ export function resultCodecOf<Result>(codec: Codec<Result>, warn?: (message: str
     case 'json':
       return convertingCodec(jsonResultCodec, warn) as ResultCodec<Result>
     default:
-      // A custom codec may have a `store` that means something else.
-      return { encode: (result) => codec.encode(result), decode: (data) => codec.decode(data) }
+      // This also hides a custom codec's `store`, which may mean something else.
+      return withOwnBytes(codec)
   }
 }
 
@@ -63,7 +69,10 @@ function convertingCodec(codec: PlainValueCodec, warn: ((message: string) => voi
       warn?.(conversionWarning(type))
     }
     const stored = storedValue(encode(plainResult(result, { ...codec.rules, onConverted })))
-    return stored.type === 'value' ? { ...stored, convertedType: firstType ?? 'value that is not plain' } : stored
+    if (stored.type !== 'value') return stored
+    // A retry must never get the copy, not even from a snapshot or a member of an older release. Those read blanks as
+    // the reason why there is no result.
+    return { type: 'unencodable', data: stored.data.fill(BLANK), convertedType: firstType ?? 'value that is not plain' }
   }
   return {
     encode,
@@ -82,9 +91,8 @@ function convertingCodec(codec: PlainValueCodec, warn: ((message: string) => voi
 
 function conversionWarning(type: string): string {
   return (
-    `A session converted ${withArticle(type)} in a command's result to store it. The first answer is unchanged, but a ` +
-    'retry rejects, or gets the converted copy after a restore from a snapshot: return plain values from apply, or ' +
-    'give a resultCodec that keeps it'
+    `A session can't store ${withArticle(type)} in a command's result. The first answer is unchanged, but a retry ` +
+    `rejects: ${PLAIN_RESULT_ADVICE}`
   )
 }
 

@@ -95,7 +95,7 @@ describe('simulate', () => {
     }
     expect(await run(true)).toMatchObject({
       history: [{ output: 5n }],
-      warnings: [expect.stringMatching(/converted a bigint.*retry rejects/)],
+      warnings: [expect.stringMatching(/can't store a bigint.*retry rejects/)],
     })
     expect((await run(false)).warnings).toEqual([])
   })

@@ -13,7 +13,9 @@ export function paymentsApp(node) {
     try {
       response.json(await proposeWithKey(node, key, { amount }))
     } catch (error) {
-      const status = { RAFT_INVALID_OPTION: 400, RAFT_SESSION_EXPIRED: 410, KEY_REUSED: 422 }[error.code]
+      // With an unknown outcome, RAFT_INVALID_OPTION means that the payment ran, but its result can't be returned.
+      const invalid = error.outcome === 'unknown' ? 410 : 400
+      const status = { RAFT_INVALID_OPTION: invalid, RAFT_SESSION_EXPIRED: 410, KEY_REUSED: 422 }[error.code]
       if (status === undefined && !isRaftError(error)) throw error
       response.status(status ?? 503).json({ error: error.message })
     }

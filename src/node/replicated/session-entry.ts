@@ -47,6 +47,8 @@ export type SessionEntry =
     }
   | { readonly type: 'close'; readonly id: string; readonly openedAt: LogIndex }
 
+export type SessionCommand = Extract<SessionEntry, { readonly type: 'command' }>
+
 // The array indexes are stored in logs, so never change or reuse one.
 const KINDS = ['open', 'command', 'close'] as const
 

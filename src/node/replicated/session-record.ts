@@ -1,4 +1,5 @@
 // The replicated state of one session: the record stored in snapshots, its mutable in-memory form, and size accounting.
+import { portableCrc32 } from '../../codec/portable-crc32.js'
 import type { EncodedResult } from '../../codec/result-codec.js'
 import type { LogIndex, Term } from '../../core/types.js'
 
@@ -8,6 +9,16 @@ export interface SessionAnswer extends EncodedResult {
   /** Index of the command in the log. */
   readonly index: LogIndex
   readonly term: Term
+  /**
+   * The `commandChecksum` of the command that ran, by which a client recognizes another client's answer. It isn't
+   * replicated or persisted, so only a node that ran the command knows it, and it must never decide what is applied.
+   */
+  readonly checksum?: number | undefined
+}
+
+/** Returns a checksum of an encoded command. It has 30 bits, so that V8 stores it without an allocation. */
+export function commandChecksum(command: Uint8Array): number {
+  return portableCrc32(command) >>> 2
 }
 
 export interface SessionRecord {
@@ -42,6 +53,8 @@ export class LiveSession implements SessionRecord {
   answersBytes: number
   /** Whether a snapshot may still be reading this object. */
   isCaptured = false
+  /** Private, so that records are equal if their replicated state is. */
+  #hasOneClient = false
   /** The neighbors in the `SessionRing`. A separate object for them would cost a cache miss at each expiry check. */
   #previous: LiveSession = this
   #next: LiveSession = this
@@ -55,6 +68,18 @@ export class LiveSession implements SessionRecord {
     this.lastSequence = record.lastSequence
     this.answers = record.answers.slice()
     this.answersBytes = record.answersBytes
+  }
+
+  /**
+   * Whether this node has seen the session begin, and no second request to open it. Such a session has one client, so
+   * its commands need no checksum. Not replicated.
+   */
+  get hasOneClient(): boolean {
+    return this.#hasOneClient
+  }
+
+  set hasOneClient(hasOneClient: boolean) {
+    this.#hasOneClient = hasOneClient
   }
 
   get next(): LiveSession {

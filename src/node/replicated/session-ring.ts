@@ -21,7 +21,10 @@ export class SessionRing {
    * replaced by a copy, which is returned.
    */
   editable(session: LiveSession): LiveSession {
-    return session.isCaptured ? this.set(session, this.get(session.id)) : session
+    if (!session.isCaptured) return session
+    const copy = this.set(session, this.get(session.id))
+    copy.hasOneClient = session.hasOneClient
+    return copy
   }
 
   /**

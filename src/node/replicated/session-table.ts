@@ -3,7 +3,7 @@
 // stay deterministic, it uses fixed limits, and entry timestamps as its only clock.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { NodeRules } from '../rules/node-rules.js'
-import type { SessionEntry } from './session-entry.js'
+import type { SessionCommand, SessionEntry } from './session-entry.js'
 import { type LiveSession, recordBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
 import { SessionRing } from './session-ring.js'
 
@@ -47,8 +47,6 @@ export type SessionReply =
     }
   | { readonly type: 'refused'; readonly reason: SessionRefusal }
   | { readonly type: 'closed' }
-
-type Command = Extract<SessionEntry, { readonly type: 'command' }>
 
 /** The session table's decision on a command: run it, or reply with a stored result or a refusal. */
 export type CommandVerdict = { readonly type: 'run'; readonly session: LiveSession } | SessionReply
@@ -109,7 +107,9 @@ export class SessionTable {
     const held = this.#getUnexpired(id, timestamp)
     if (openedAt !== 0 && held?.openedAt !== openedAt) return { type: 'refused', reason: 'expired' }
     if (held !== null) {
-      this.#sessions.editable(held).touch(timestamp)
+      const resumed = this.#sessions.editable(held)
+      resumed.touch(timestamp)
+      resumed.hasOneClient = false
       return new OpenedReply(held)
     }
     if (!this.#hasCapacity(timestamp)) return { type: 'refused', reason: 'tableFull' }
@@ -123,6 +123,7 @@ export class SessionTable {
       answers: [],
       answersBytes: 0,
     })
+    session.hasOneClient = true
     return new OpenedReply(session)
   }
 
@@ -134,7 +135,7 @@ export class SessionTable {
   }
 
   /** Decides whether a session's command runs, gets its stored result because it is a duplicate, or is refused. */
-  decide({ timestamp }: LogEntry, command: Command): CommandVerdict {
+  decide({ timestamp }: LogEntry, command: SessionCommand): CommandVerdict {
     const { id, openedAt, sequence } = command
     this.#sweep(timestamp)
     const held = this.#getUnexpired(id, timestamp)
@@ -150,6 +151,12 @@ export class SessionTable {
     if (isFull) return { type: 'refused', reason: 'answersFull' }
     if (!this.#hasCapacity(timestamp)) return { type: 'refused', reason: 'tableFull' }
     return { type: 'run', session }
+  }
+
+  /** Returns the result that is kept for the command's sequence, without using the session. */
+  storedAnswer({ id, sequence }: SessionCommand): SessionAnswer | undefined {
+    const session = this.#sessions.get(id)
+    return session && answerTo(session, sequence)
   }
 
   /** Keeps the result of a command that ran, until the client acknowledges it (§8). */

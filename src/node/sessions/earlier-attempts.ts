@@ -1,5 +1,5 @@
 // Where in the log the earlier attempts of a session call may be. The session table answers a used sequence with its
-// stored result, whichever client used it, so only the position of that result shows whether it is the call's own.
+// stored result, whichever client used it, and the position of that result may show whether it is the call's own.
 import type { LogIndex, Term } from '../../core/types.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 

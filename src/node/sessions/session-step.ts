@@ -7,7 +7,7 @@ import type { Span, Spans } from '../options/spans.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { CHECK_ADVICE, earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
-import type { SessionAnswer } from '../replicated/session-record.js'
+import { commandChecksum, type SessionAnswer } from '../replicated/session-record.js'
 import type { SessionRefusal, SessionReply } from '../replicated/session-table.js'
 import { SESSION_LIMIT_ADVICE } from '../failures/advice.js'
 import { EarlierAttempts } from './earlier-attempts.js'
@@ -43,6 +43,8 @@ export interface SessionStepPlan {
   readonly mayHaveRun: boolean
   /** The node's applied index when the session chose the sequence, if known. No command of the call is at or before it. */
   readonly numberedAt?: LogIndex | undefined
+  /** The encoded commands, if every attempt has these bytes, also an earlier one of the caller. */
+  readonly commands?: readonly Uint8Array[] | undefined
   /** Number of log entries that this item of the session's queue (a step) proposes. */
   readonly count: number
   /** Number of calls that are batched in this step. @defaultValue 1 */
@@ -157,14 +159,18 @@ export class SessionStep extends PendingCall<unknown> {
    */
   onReplies(proposed: readonly Proposed<unknown>[]): boolean {
     const replies: SessionReply[] = []
-    for (const { index, result } of proposed) {
+    let isProven = true
+    for (let at = 0; at < proposed.length; at++) {
+      const { index, result } = proposed[at] as Proposed<unknown>
       const reply = result as SessionReply
-      if (reply.type !== 'answered' || reply.answer.index === index || !this.#isOfOtherClient(reply.answer)) {
-        replies.push(reply)
-      }
+      if (reply.type !== 'answered' || reply.answer.index === index) replies.push(reply)
+      else if (this.#isOfOtherClient(reply.answer)) continue
+      else if (!this.#isToOtherCommand(reply.answer, at)) replies.push(reply)
+      // The caller may have retried through another node, with a command that it had built differently.
+      else if (this.plan.mayHaveRun) isProven = false
     }
     if (replies.length < proposed.length) {
-      this.#rejectCollided(replies)
+      this.#rejectCollided(replies, isProven)
       return false
     }
     const refused = replies.find((reply) => reply.type === 'refused')
@@ -236,14 +242,23 @@ export class SessionStep extends PendingCall<unknown> {
     return this.#earlier === null || !this.#earlier.mayInclude(answer)
   }
 
+  /** Whether this node saw other bytes run than those of the call's command at position `at`. */
+  #isToOtherCommand({ checksum }: SessionAnswer, at: number): boolean {
+    const command = this.plan.commands?.[at]
+    return checksum !== undefined && command !== undefined && checksum !== commandChecksum(command)
+  }
+
   /**
    * Rejects a call that got another client's answer. The error has no `sequence`, because a retry could get that answer.
    * @param otherReplies - the replies to those of its commands that didn't collide
+   * @param isProven - whether no attempt of the caller can have caused the answer
    */
-  #rejectCollided(otherReplies: readonly SessionReply[]): void {
+  #rejectCollided(otherReplies: readonly SessionReply[], isProven: boolean): void {
     if (this.isSettled) return
-    const isInDoubt = otherReplies.some(({ type }) => type === 'answered' || this.#mayHaveRun)
-    const fate = isInDoubt ? 'so only some of its commands may have run' : 'so it did not run'
+    const isPartly = otherReplies.some(({ type }) => type === 'answered' || this.#mayHaveRun)
+    const isInDoubt = isPartly || !isProven
+    const unless = isProven ? '' : ', unless that was your own retry with a changed command'
+    const fate = isPartly ? 'so only some of its commands may have run' : `so it did not run${unless}`
     const text = `${this.plan.what} was refused, because another client has used its sequence, ${fate}: ${OWN_ID_ADVICE}`
     this.#owner.countRefusal('RAFT_SESSION_EXPIRED', this.plan.callCount ?? 1)
     this.plan.onEnd('collided')

@@ -1,5 +1,6 @@
 // The client's side of a session. Gives each command its sequence, and knows which results no longer need to be kept. The queue gets the
 // commands into the log. Whether one runs is decided by the session table when it is applied (§8).
+import { PLAIN_RESULT_ADVICE } from '../../codec/result-codec.js'
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
@@ -18,6 +19,7 @@ import { refuse, show } from '../../base/option-checks.js'
 import { withArticle } from '../../base/values.js'
 import { throwIfAborted } from '../calls/pending-call.js'
 import { rejectThrottled } from '../platform/retry-throttle.js'
+import { ExpectedRetries } from './expected-retries.js'
 import { Batcher } from './session-batch.js'
 import { encodeSessionEntry, encodeSessionId, SESSION_COMMAND_OVERHEAD_BYTES } from '../replicated/session-entry.js'
 import type { SessionQueue } from './session-queue.js'
@@ -88,12 +90,21 @@ export interface BatchingSession<Command, Result> extends Session<Command, Resul
 type Method = 'propose' | 'proposeMany'
 type AdmittedOptions = ResolvedCallOptions & { readonly sequence?: number | undefined }
 
+interface AdmittedCall<Command> {
+  readonly commands: readonly Command[]
+  readonly call: ResolvedSessionProposeOptions
+  /** The sequence of the first command. */
+  readonly first: number
+  readonly what: Method
+}
+
 interface ClientSessionParts<Command, Result> {
   readonly id: string
   readonly opened: Extract<SessionReply, { readonly type: 'opened' }>
   readonly clock: Clock
   readonly queue: SessionQueue
   readonly encode: (commands: readonly Command[], timeoutMs: number, isRetry?: boolean) => Uint8Array[]
+  readonly codec: Codec<Command>
   readonly resultCodec: Codec<Result>
   readonly forgetAbandonedCalls: boolean
 }
@@ -104,11 +115,8 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   readonly #parts: ClientSessionParts<Command, Result>
   /** Sequences above `#acknowledged` that have a result, will never run, or were abandoned. */
   readonly #settled = new Set<number>()
-  /**
-   * The `numberedAt` of the latest `MAX_ANSWERS` calls that ended with an unknown outcome, by sequence, with which a
-   * retry recognizes another client's answer.
-   */
-  readonly #numberedAt = new Map<number, LogIndex>()
+  /** Null until a call ends with an unknown outcome. */
+  #expectedRetries: ExpectedRetries<Command> | null = null
   #lastSequence: number
   #acknowledged: number
   #isClosed = false
@@ -198,7 +206,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
         throw new RaftError('RAFT_TOO_LARGE', text)
       }
       const first = this.#admit(encoded, call)
-      return await this.#add(encoded, { call, first, what })
+      return await this.#add(encoded, { commands, call, first, what })
     } catch (error) {
       return rejectThrottled(this.#parts.clock, error)
     }
@@ -242,16 +250,11 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     }
   }
 
-  #add(
-    encoded: readonly Uint8Array[],
-    {
-      call,
-      first,
-      what,
-    }: { readonly call: ResolvedSessionProposeOptions; readonly first: number; readonly what: Method },
-  ): Promise<unknown> {
+  #add(encoded: readonly Uint8Array[], { commands, call, first, what }: AdmittedCall<Command>): Promise<unknown> {
     const { queue, forgetAbandonedCalls } = this.#parts
-    const numberedAt = call.sequence === undefined ? queue.appliedIndex : this.#numberedAt.get(first)
+    const isNew = call.sequence === undefined
+    const earlier = isNew ? undefined : this.#expectedRetries?.onRetry(first, commands, encoded)
+    const numberedAt = isNew ? queue.appliedIndex : (earlier?.numberedAt ?? 0)
     let sentAcknowledged = 0
     const encodeAt = (command: Uint8Array, at: number): Uint8Array => {
       const sequence = first + at
@@ -266,8 +269,9 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
       {
         what: `${what} of session '${this.id}'`,
         sequence: first,
-        mayHaveRun: call.sequence !== undefined,
+        mayHaveRun: !isNew,
         numberedAt,
+        commands: isNew || earlier?.haveSameBytes ? encoded : undefined,
         count: encoded.length,
         sizeBytes: sizeOf(encoded),
         ifTerm: call.ifTerm,
@@ -282,17 +286,16 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
           // A sequence that collided stays unacknowledged, because the other client may still need its result.
           if (end === 'collided') this.#isShared = true
           else if (end !== 'unknown' || forgetAbandonedCalls) this.#settle(first, encoded.length)
-          else if (numberedAt !== undefined) this.#expectRetry(first, numberedAt)
+          else if (isNew) this.#expectRetry(first, numberedAt, encoded)
         },
       },
       call,
     )
   }
 
-  #expectRetry(sequence: number, numberedAt: LogIndex): void {
-    this.#numberedAt.set(sequence, numberedAt)
-    const [oldest] = this.#numberedAt.keys()
-    if (this.#numberedAt.size > MAX_ANSWERS) this.#numberedAt.delete(oldest as number)
+  #expectRetry(sequence: number, numberedAt: LogIndex, encoded: readonly Uint8Array[]): void {
+    this.#expectedRetries ??= new ExpectedRetries(this.#parts.codec)
+    this.#expectedRetries.add(sequence, numberedAt, encoded)
   }
 
   #createBatcher(): Batcher {
@@ -359,12 +362,12 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   }
 
   #resultOf({ type, data, convertedType, sequence, index }: SessionAnswer): Result {
-    if (type === 'value' && convertedType === undefined) return this.#parts.resultCodec.decode(data)
+    if (type === 'value') return this.#parts.resultCodec.decode(data)
     if (type === 'none') return undefined as Result
     const reason =
       convertedType === undefined
-        ? new TextDecoder().decode(data)
-        : `it has ${withArticle(convertedType)}; return plain values from apply, or give a resultCodec that keeps it`
+        ? new TextDecoder().decode(data).trim() || `it is not a plain value; ${PLAIN_RESULT_ADVICE}`
+        : `it has ${withArticle(convertedType)}; ${PLAIN_RESULT_ADVICE}`
     throw new RaftError(
       'RAFT_INVALID_OPTION',
       `the command was applied at index ${index}, but its result was not kept, because the resultCodec can't encode it: ${reason}`,

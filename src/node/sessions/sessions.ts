@@ -37,10 +37,10 @@ export class Sessions {
     const entry = encodeSessionEntry({ type: 'open', id, openedAt, ttlMs })
     queue.checkCapacity(entry.length, call.timeoutMs)
     const { clock, options } = this.#runtime
-    const { resultCodec } = options
+    const { codec, resultCodec } = options
     const sessionOf = ([reply]: readonly SessionReply[]): Session<unknown, unknown> => {
       const opened = reply as Extract<SessionReply, { readonly type: 'opened' }>
-      return new ClientSession({ id, clock, queue, encode, resultCodec, forgetAbandonedCalls, opened })
+      return new ClientSession({ id, clock, queue, encode, codec, resultCodec, forgetAbandonedCalls, opened })
     }
     return queue.add(
       {

@@ -221,7 +221,7 @@ describe('a second copy of another build', () => {
   })
 
   it.each(['jsonCodec', 'msgpackCodec'] as const)(
-    'a session stores a converted copy of a result that is not plain, also with the %s of another build',
+    'a session names the type in a result that is not plain, also with the %s of another build',
     async (name) => {
       const stateMachine = original.createStateMachine({ initialState: {}, apply: () => new Date(0) })
       const node = await startNode({ stateMachine, resultCodec: otherBuild[name] })

@@ -2,6 +2,7 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import type { RequestListener, ServerResponse } from 'node:http'
 import { join } from 'node:path'
+import { createStateMachine } from 'helios-raft'
 import { afterEach, expect, it } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -99,4 +100,15 @@ it("the client doesn't retry an invalid request, or a key that belongs to anothe
   await expect(post('/payments', { amount: 6 }, { key: 'a\nb' })).rejects.toThrow(TypeError)
   expect(requests).toEqual(['a', 'a', 'a', 'a'])
   expect(() => createClient([])).toThrow('at least one endpoint')
+})
+
+it("a payment that has run, but whose result wasn't kept, is answered with 410 and not with 400", async () => {
+  const apply = (_: object, { fingerprint }: { fingerprint: string }) => ({ at: new Date(0), fingerprint })
+  const { nodes } = await ServedNodes.of('abc', () => ({
+    stateMachine: createStateMachine({ initialState: {}, apply }),
+  }))
+  const post = createClient([`http://${await serve(paymentsApp(nodes.a))}`])
+  await post('/payments', { amount: 5 }, { key: 'order' })
+  await expect(post('/payments', { amount: 5 }, { key: 'order' })).rejects.toMatchObject({ status: 410 })
+  await expect(post('/payments', { amount: 5 }, { key: 'x'.repeat(200) })).rejects.toMatchObject({ status: 400 })
 })

@@ -42,7 +42,7 @@ it.each<[string, unknown]>([
   const node = await start(createStateMachine({ initialState: {}, apply: () => [value, 5n, value] }))
   const session = await node.openSession()
   for (const command of [1, 2]) await session.propose(command)
-  expect(warnings).toEqual([type, 'a bigint'].map((each) => expect.stringContaining(`converted ${each} in`)))
+  expect(warnings).toEqual([type, 'a bigint'].map((each) => expect.stringContaining(`can't store ${each} in`)))
 })
 
 const cents = { name: 'cents', format: 'utf8' as const, encode: String, decode: Number }

@@ -1,6 +1,7 @@
 // A result that a session can't store unchanged reaches its first caller as it is, and a retry gets an error.
 import { createStateMachine, jsonCodec, msgpackCodec } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
+import { encodeResult, resultCodecOf } from '../../../../src/codec/result-codec.js'
 import { errorOf } from '../../../support/test-cluster.js'
 import { createRestarts } from '../replicated/restarts.js'
 
@@ -24,14 +25,15 @@ describe.each([
     ['an undefined item', [undefined, 1], [null, 1]],
     ['a symbol key', { [Symbol.for('id')]: 1 }, {}],
   ])(
-    'a result with %s arrives unchanged, its retry rejects, and a snapshot holds the converted copy',
+    'a result with %s arrives unchanged, takes the size of its converted copy, and its retry rejects, also after a restore',
     async (type, result, copy) => {
       const { start, warnings } = createRestarts()
       const node = await start(returning(result), { resultCodec })
       const session = await node.openSession({ id: 's' })
       const first = await session.propose(1)
       expect(first.result).toStrictEqual(result)
-      expect(warnings[0]).toMatch(new RegExp(`converted ${type}.*retry rejects.*restore from a snapshot`))
+      expect(warnings[0]).toMatch(new RegExp(`can't store ${type}.*retry rejects`))
+      expect(encodeResult(resultCodecOf(resultCodec), result).data).toHaveLength(resultCodec.encode(copy).length)
       expect(await errorOf(session.propose(1, { sequence: 1 }))).toMatchObject({
         code: 'RAFT_INVALID_OPTION',
         outcome: 'unknown',
@@ -42,7 +44,11 @@ describe.each([
       await node.stop()
       const restored = await start(returning(result), { resultCodec })
       const resumed = await restored.openSession({ id: 's' })
-      expect(await resumed.propose(1, { sequence: 1 })).toStrictEqual({ ...first, result: copy })
+      expect(await errorOf(resumed.propose(1, { sequence: 1 }))).toMatchObject({
+        code: 'RAFT_INVALID_OPTION',
+        outcome: 'unknown',
+        message: expect.stringMatching(`was applied at index ${first.index}.*it is not a plain value`),
+      })
     },
   )
 
@@ -78,6 +84,13 @@ it('a converted result is a copy of the state as of its own command', async () =
   expect(results.map((stock) => [...stock.keys()])).toEqual([[1], [1, 2]])
   results[1]!.clear()
   expect(machine.state.stock.size).toBe(2)
+})
+
+it('the stored error of a resultCodec that wraps a built-in one has the same size as in earlier releases', () => {
+  const wrapper = { encode: (result: unknown) => msgpackCodec.encode(result), decode: msgpackCodec.decode }
+  const earlier =
+    'msgpackCodec carries plain values only, and the value is a Date: convert it first, or give the node a codec of your own'
+  expect(encodeResult(resultCodecOf(wrapper), new Date(0)).data).toHaveLength(earlier.length)
 })
 
 it('a resultCodec that keeps a bigint answers the retry', async () => {

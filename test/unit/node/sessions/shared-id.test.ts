@@ -3,7 +3,7 @@ import { MemoryLogStore, type Session } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { BatchingSession } from '../../../../src/node/sessions/session.js'
 import { MAX_ANSWERS } from '../../../../src/node/replicated/session-table.js'
-import { bytes, errorOf, type TestNode } from '../../../support/test-cluster.js'
+import { Adder, bytes, errorOf, type TestNode } from '../../../support/test-cluster.js'
 import { SessionCluster } from './session-cluster.js'
 
 const PATIENT = { timeoutMs: 20_000 }
@@ -151,6 +151,71 @@ describe('a collision during a retry', () => {
     cluster.network.heal()
     const [retry] = await settled(Promise.allSettled([late.propose(bytes(10), { sequence: 1, ...PATIENT })]))
     expect(retry.status).toBe(status)
+  })
+})
+
+describe('a sequence that another client uses while the call is in doubt', () => {
+  async function timeOut(commands: Uint8Array[]): Promise<void> {
+    loseNextForward()
+    expect(await errorOf(settled(late.proposeMany(commands, { timeoutMs: 20 })))).toMatchObject({ sequence: 1 })
+  }
+
+  it('a resent call rejects the answer to another command from the term of its lost attempt', async () => {
+    loseNextForward()
+    const call = errorOf(late.propose(bytes(10), PATIENT))
+    await cluster.clock.run(2)
+    await settled(early.propose(bytes(1)))
+    expect(await settled(call)).toMatchObject(COLLISION)
+    await cluster.expectTotal(1)
+  })
+
+  it("a retry with the sequence of a timeout's error rejects the answer to another command", async () => {
+    await timeOut([bytes(10)])
+    await settled(early.propose(bytes(1)))
+    const error = await errorOf(settled(late.propose(bytes(10), { sequence: 1 })))
+    expect(error).toMatchObject({ ...COLLISION, outcome: 'unknown' })
+    expect(error).not.toHaveProperty('sequence')
+    await cluster.expectTotal(1)
+  })
+
+  it('each command of a retried proposeMany is compared with its own answer', async () => {
+    await timeOut([bytes(10), bytes(20)])
+    await settled(early.proposeMany([bytes(10), bytes(2)]))
+    const retry = late.proposeMany([bytes(10), bytes(20)], { sequence: 1 })
+    expect(await errorOf(settled(retry))).toMatchObject({ ...COLLISION, outcome: 'unknown' })
+  })
+
+  it('a snapshot that the node takes meanwhile hides no collision', async () => {
+    await timeOut([bytes(10)])
+    await settled(lateNode.takeSnapshot())
+    await settled(early.propose(bytes(1)))
+    expect(await errorOf(settled(late.propose(bytes(10), { sequence: 1 })))).toMatchObject({ code: COLLISION.code })
+  })
+
+  it('a retry with a changed command raises no alarm, nor does a later one with the original', async () => {
+    await timeOut([bytes(10)])
+    const changed = await settled(late.propose(bytes(11), { sequence: 1 }))
+    expect(await settled(late.propose(bytes(10), { sequence: 1 }))).toEqual(changed)
+  })
+
+  it('a sequence that the caller chose gets the earlier result, whatever its command', async () => {
+    loseNextForward()
+    await errorOf(settled(late.propose(bytes(10), { sequence: 1, timeoutMs: 20 })))
+    const first = await settled(early.propose(bytes(1), { sequence: 1 }))
+    expect(await settled(late.propose(bytes(10), { sequence: 1 }))).toEqual(first)
+  })
+
+  it("a retry through another node raises no alarm if beforePropose adds each node's own value", async () => {
+    await cluster.stop()
+    const stamping = (stamp: number) => ({
+      stateMachine: Object.assign(new Adder(), { beforePropose: ([value]: Uint8Array) => bytes(value! + stamp) }),
+    })
+    cluster = await new SessionCluster({ perNode: { a: stamping(1), b: stamping(2), c: stamping(3) } }).start()
+    late = await cluster.open(cluster.followers[0]!, { id: 'payments' })
+    await timeOut([bytes(10)])
+    const resumed = await cluster.open(cluster.followers[1]!, { id: 'payments' })
+    const elsewhere = await settled(resumed.propose(bytes(10), { sequence: 1 }))
+    expect(await settled(late.propose(bytes(10), { sequence: 1 }))).toEqual(elsewhere)
   })
 })
 
