@@ -11,6 +11,6 @@ export type AnyCommand = any
 export interface Codec<T> {
   /** Encodes a value for the log. May throw for an unsupported value. */
   readonly encode: (value: T) => Uint8Array
-  /** Decodes a value. Must not keep a view of `data`. */
+  /** Decodes a value. A node passes a copy that fills its buffer, from offset 0, so `decode` may keep or change it. */
   readonly decode: (data: Uint8Array) => T
 }

@@ -20,7 +20,8 @@ export class CommandRecorder<Command> {
   /** Call it before each apply on each node. */
   record(command: Command, context: ApplyContext): void {
     if (this.#commands.has(context.index)) return
-    const bytes = this.#codec.encode(command).slice()
+    // Not `slice`, which returns a view if the codec encodes to a Buffer.
+    const bytes = new Uint8Array(this.#codec.encode(command))
     this.#commands.set(context.index, { decode: () => this.#codec.decode(bytes.slice()), context })
   }
 }

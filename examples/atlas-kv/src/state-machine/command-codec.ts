@@ -48,7 +48,7 @@ const CONDITION_INDEX = 3
 const DIGEST_BYTES = 32
 
 /**
- * The command codec for RaftNode. Values in a decoded command are views of the log entry, so the state copies whatever
+ * The command codec for RaftNode. Values in a decoded command are views of its bytes, so the state copies whatever
  * it keeps.
  */
 export const kvCommandCodec: Codec<KvCommand> = { encode: encodeCommand, decode: decodeCommand }
