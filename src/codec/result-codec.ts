@@ -16,10 +16,6 @@ const MAX_RESULT_BYTES: number = 16 * 1024 * 1024
 const NOTHING = new Uint8Array(0)
 const BLANK = 0x20
 
-/** The way out for a result that isn't plain. */
-export const PLAIN_RESULT_ADVICE =
-  'return plain values from apply. A resultCodec could keep it, but is fixed for the life of the log'
-
 export interface ResultCodec<Result> extends Codec<Result> {
   /** Like `encode`, but stores blanks for a result that isn't plain, instead of throwing. Only the built-in codecs do that. */
   readonly store?: (result: Result) => EncodedResult
@@ -92,7 +88,7 @@ function convertingCodec(codec: PlainValueCodec, warn: ((message: string) => voi
 function conversionWarning(type: string): string {
   return (
     `A session can't store ${withArticle(type)} in a command's result. The first answer is unchanged, but a retry ` +
-    `rejects: ${PLAIN_RESULT_ADVICE}`
+    'rejects: return plain values from apply. A resultCodec could keep it, but is fixed for the life of the log'
   )
 }
 

@@ -38,7 +38,7 @@ export const node = [
     types: ['interfaces', 'node/options', 'node/runtime'],
   }),
   folder('calls', {
-    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/runtime', 'node/digests'],
+    values: ['core', 'codec', 'node/platform', 'node/application', 'node/rules', 'node/runtime', 'node/digests'],
     types: ['interfaces', 'node/options'],
   }),
   folder('proposals', {

@@ -1,6 +1,5 @@
 // The client's side of a session. Gives each command its sequence, and knows which results no longer need to be kept. The queue gets the
 // commands into the log. Whether one runs is decided by the session table when it is applied (§8).
-import { PLAIN_RESULT_ADVICE } from '../../codec/result-codec.js'
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
@@ -366,8 +365,8 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     if (type === 'none') return undefined as Result
     const reason =
       convertedType === undefined
-        ? new TextDecoder().decode(data).trim() || `it is not a plain value; ${PLAIN_RESULT_ADVICE}`
-        : `it has ${withArticle(convertedType)}; ${PLAIN_RESULT_ADVICE}`
+        ? new TextDecoder().decode(data).trim() || 'it is not a plain value; return plain values from apply'
+        : `it has ${withArticle(convertedType)}; return plain values from apply`
     throw new RaftError(
       'RAFT_INVALID_OPTION',
       `the command was applied at index ${index}, but its result was not kept, because the resultCodec can't encode it: ${reason}`,
