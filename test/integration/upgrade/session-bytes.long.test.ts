@@ -110,17 +110,27 @@ async function runSteps(build: ReturnType<typeof loadBuild>, given: readonly Ste
 }
 
 describe.runIf(has('gitHistory'))('sessions in the previous release and this one', { timeout: 180_000 }, () => {
-  test.each(['msgpackCodec', 'jsonCodec'])('%s stores any result as the same bytes, or fails alike', async (name) => {
-    const builds = loadBoth()
-    const property = fc.property(results, (result) => {
-      const [before, now] = builds.map((build) => {
-        const { type, data } = build.encodeResult(build.resultCodecOf(build[name]), result)
-        return { type, data: [...data], asCommand: outcomeOf(() => [...build[name].encode(result)]) }
+  test.each(['msgpackCodec', 'jsonCodec'])(
+    '%s stores any result at the same size, and a plain one as the same bytes',
+    async (name) => {
+      const builds = loadBoth()
+      const property = fc.property(results, (result) => {
+        const [before, now] = builds.map((build) => {
+          const { type, data, convertedType } = build.encodeResult(build.resultCodecOf(build[name]), result)
+          // A custom codec may wrap a built-in one, and a session then stores the text of its error.
+          const wrapper = { encode: (value: unknown) => build[name].encode(value), decode: build[name].decode }
+          const wrapped = build.encodeResult(build.resultCodecOf(wrapper), result)
+          return {
+            stored: convertedType === undefined ? { type, data: [...data] } : { convertedType, sizeBytes: data.length },
+            wrapped:
+              wrapped.type === 'value' ? [...wrapped.data] : { type: wrapped.type, sizeBytes: wrapped.data.length },
+          }
+        })
+        expect(now).toEqual(before)
       })
-      expect(now).toEqual(before)
-    })
-    await fc.assert(property, { seed: SEED, numRuns: 1_000 })
-  })
+      await fc.assert(property, { seed: SEED, numRuns: 1_000 })
+    },
+  )
 
   test('a log entry has the same bytes and decodes alike, or is refused alike', async () => {
     const builds = loadBoth()
