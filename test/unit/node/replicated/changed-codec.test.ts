@@ -1,6 +1,14 @@
 // A node whose codec can't decode its newest committed command doesn't start, and no other node is refused.
 import { deserialize, serialize } from 'node:v8'
-import { type Codec, createStateMachine, jsonCodec, msgpackCodec, RaftError, type RaftNode } from 'helios-raft'
+import {
+  type Codec,
+  createStateMachine,
+  jsonCodec,
+  MemoryLogStore,
+  msgpackCodec,
+  RaftError,
+  type RaftNode,
+} from 'helios-raft'
 import { describe, expect, it, vi } from 'vitest'
 import type { BatchingSession } from '../../../../src/node/sessions/session.js'
 import { checkCodec } from '../../../../src/node/recovery/codec-check.js'
@@ -61,6 +69,15 @@ describe('a changed codec', () => {
       expect(error.message).not.toContain('secret')
     }
     expect((await start(counter())).status().ready).toBe(true)
+  })
+
+  it('the snapshot alone shows that a command is committed, if the store records nothing else', async () => {
+    const logStore = Object.defineProperties(new MemoryLogStore(), {
+      noteCommitted: { value: undefined },
+      markers: { value: undefined },
+    })
+    const { start } = await written((node) => node.propose('add'), { logStore })
+    expect(await errorOf(start(counter(), { logStore, codec: v8Codec }))).toMatchObject(REFUSAL)
   })
 
   it('a command that no snapshot covers prevents the start too', async () => {
