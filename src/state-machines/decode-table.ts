@@ -3,6 +3,7 @@
 import type { Kind } from '../node/application/plain-data.js'
 import type { Steps } from '../node/application/steps.js'
 import type { Items, MsgpackReader } from './msgpack-reader.js'
+import { SharedStrings } from './shared-strings.js'
 import { fill, isBinary, KINDS, TAGS } from './state-table.js'
 
 /** A batch ends after this many bytes. A row has at least two, so their number fits in 16 bits. */
@@ -32,18 +33,20 @@ export function* decodeTable(reader: MsgpackReader, state: object): Steps<Map<st
   const batches = yield* scanRows(reader, objects)
   objects[0] = state
   const fields = new Map<string, unknown>()
+  const strings = new SharedStrings(reader.bytes.length)
   const valueOf = (cell: readonly unknown[]): unknown => {
     const tag = cell[0]
     const payload = cell[1]
     if (tag === TAGS.object) return objects[payload as number]
     if (tag === TAGS.bigint) return BigInt(payload as string)
-    return tag === TAGS.illFormedString ? (JSON.parse(payload as string) as string) : undefined
+    return tag === TAGS.illFormedString ? strings.share(JSON.parse(payload as string) as string) : undefined
   }
   let lastRecord: readonly unknown[] = []
   const fillRow = (rowNumber: number, kind: Kind, cells: unknown[]): void => {
     for (let at = 0; at < cells.length; at++) {
       const cell = cells[at]
-      if (Array.isArray(cell)) cells[at] = valueOf(cell)
+      if (typeof cell === 'string') cells[at] = strings.share(cell)
+      else if (Array.isArray(cell)) cells[at] = valueOf(cell)
     }
     if (kind === 'Object') {
       // Records mostly have the same keys. V8 must look up each new string that serves as a key, but not a used one.

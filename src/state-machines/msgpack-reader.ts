@@ -88,7 +88,17 @@ export class MsgpackReader {
   /** Decodes items that were skipped earlier, without moving. */
   valuesOf({ offset, endOffset, itemCount }: Items): unknown[] {
     const header = Uint8Array.of(ARRAY_16, itemCount >>> 8, itemCount)
-    return msgpackCodec.decode(joined([header, this.bytes.subarray(offset, endOffset)])) as unknown[]
+    const { bytes } = this
+    const start = offset - header.length
+    if (start < 0) return msgpackCodec.decode(joined([header, bytes.subarray(offset, endOffset)])) as unknown[]
+    // The header borrows the bytes before the items, because copying them would slow the restore of long strings.
+    const borrowed = bytes.slice(start, offset)
+    bytes.set(header, start)
+    try {
+      return msgpackCodec.decode(bytes.subarray(start, endOffset)) as unknown[]
+    } finally {
+      bytes.set(borrowed, start)
+    }
   }
 
   /** Moves past a binary value, and returns where its bytes begin. */

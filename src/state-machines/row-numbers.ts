@@ -4,7 +4,7 @@ import { ShardedMap } from './sharded-map.js'
 export class RowNumbers {
   /** The objects by row number. */
   readonly objects: object[] = []
-  readonly #numbers = new ShardedMap<number>()
+  readonly #numbers = new ShardedMap<object, number>()
 
   /** Returns the object's row number, which is the next free one for a new object. */
   of(value: object): number {

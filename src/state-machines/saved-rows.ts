@@ -9,7 +9,7 @@ const MAX_SHORT_ROW_CELLS = 64
 
 export class SavedRows {
   /** Where each object's row begins, counted across the pages. */
-  readonly #offsets = new ShardedMap<number>()
+  readonly #offsets = new ShardedMap<object, number>()
   /** A short row is its length, kind and contents. Any other takes one cell. */
   readonly #pages: unknown[][] = []
 

@@ -1,22 +1,22 @@
-// A map for millions of objects. A Map that grows rehashes all its entries in one go, which takes 0.1 s at half a million, so
+// A map for millions of keys. A Map that grows rehashes all its entries in one go, which takes 0.1 s at half a million, so
 // the entries are spread over several.
 
 /** A Map takes this many entries, or a third of all earlier ones if that is more: each further Map slows every lookup. */
 const MIN_SHARD_SIZE = 2 ** 19
 
-export class ShardedMap<Value> {
+export class ShardedMap<Key, Value> {
   size = 0
-  readonly #fullShards: Map<object, Value>[] = []
-  #newest = new Map<object, Value>()
+  readonly #fullShards: Map<Key, Value>[] = []
+  #newest = new Map<Key, Value>()
 
-  get(key: object): Value | undefined {
+  get(key: Key): Value | undefined {
     let known = this.#newest.get(key)
     for (const shard of this.#fullShards) known ??= shard.get(key)
     return known
   }
 
   /** Adds a key that the map doesn't have. */
-  add(key: object, value: Value): void {
+  add(key: Key, value: Value): void {
     if (this.#newest.size >= Math.max(MIN_SHARD_SIZE, this.size / 4)) {
       this.#fullShards.push(this.#newest)
       this.#newest = new Map()
