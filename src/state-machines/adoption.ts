@@ -11,6 +11,7 @@ import { RaftError } from '../base/errors.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta } from '../interfaces/state-machine.js'
 import { isThenable } from '../base/promises.js'
 import { refuse, show } from '../base/option-checks.js'
+import { markStream } from '../node/application/live-streams.js'
 import type { PartCommand } from './part-types.js'
 import type { Part } from './part.js'
 import { beginSnapshot, type PartSnapshot } from './take-snapshot.js'
@@ -93,7 +94,8 @@ export class Adoption {
 
   /** Takes a snapshot in the format of the lone state machine. */
   snapshotAlone(context: SnapshotContext): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>> {
-    const stream = ({ chunks }: PartSnapshot): AsyncIterable<Uint8Array> => ({ [Symbol.asyncIterator]: () => chunks })
+    const stream = ({ chunks, isLive }: PartSnapshot): AsyncIterable<Uint8Array> =>
+      markStream({ [Symbol.asyncIterator]: () => chunks }, isLive)
     const begun = beginSnapshot(this.part.requireIntact(), context)
     return isThenable(begun) ? begun.then(stream) : stream(begun)
   }

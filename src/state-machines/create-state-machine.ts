@@ -3,6 +3,7 @@
 import { msgpackCodec } from '../codec/msgpack.js'
 import { RaftError } from '../base/errors.js'
 import type { ApplyContext, SnapshotContext, StateMachine } from '../interfaces/state-machine.js'
+import { CAPTURED, markStream } from '../node/application/live-streams.js'
 import { chunksOf } from '../node/application/snapshot-chunks.js'
 import { ORIGIN, type Origin, type Reset } from '../node/application/machine-tree.js'
 import { finish, finishInTurns, type StepHost, stepHosts, type Steps } from '../node/application/steps.js'
@@ -125,9 +126,10 @@ export function createStateMachine<State extends object, Command, Result>(
       const host = signal && stepHosts.get(signal)
       if (migrations !== null) host?.onMigrations?.()
       const pathOptions = { fields, showsKeys: host?.showsKeys === true }
-      return isConcurrent
+      const chunks = isConcurrent
         ? concurrentSnapshot(state, startOf(fields), pathOptions, signal)
         : chunksOf(encode(state, startOf(fields), pathOptions))
+      return markStream(chunks, CAPTURED)
     },
     async restore(chunks, meta) {
       const host = isConcurrent ? (stepHosts.get(meta) ?? stepHosts.get(chunks)) : undefined
@@ -148,6 +150,9 @@ export function createStateMachine<State extends object, Command, Result>(
       },
     }),
   }
+  // Even without the option, the stream is fixed at the call. Not enumerable, because a copy such as `{ ...machine }` may
+  // replace `snapshot` with one that reads live state.
+  Object.defineProperty(machine, 'concurrentSnapshots', { value: true, writable: true, configurable: true })
   if (isConcurrent) keeperOfRestore.set(machine.restore, () => keepFields(state, migrations))
   const origin: Origin = {
     machine,

@@ -1,8 +1,10 @@
 // Takes a consistent snapshot of all parts. Each part's snapshot is started, and its first chunk pulled, before
-// anything else is applied. Later chunks are pulled on demand, one part after the other.
+// anything else is applied. Later chunks are pulled on demand, one part after the other. Commands wait until the last
+// part that streams its live state has ended.
 import type { SnapshotContext, SnapshotData } from '../interfaces/state-machine.js'
 import { unwatchAbort, watchAbort } from '../base/abort-watch.js'
 import { ignore, isThenable } from '../base/promises.js'
+import { type IsLive, liveReadingOf, markStream } from '../node/application/live-streams.js'
 import { snapshotChunks } from '../node/application/snapshot-chunks.js'
 import { kindOf } from '../base/values.js'
 import type { Part } from './part.js'
@@ -16,6 +18,8 @@ export interface PartSnapshot {
   /** The part's active version at the time of the snapshot. */
   readonly version: number
   readonly chunks: AsyncIterator<Uint8Array>
+  /** False once the part's stream has ended. */
+  readonly isLive: IsLive
 }
 
 /**
@@ -31,8 +35,8 @@ export function takeSnapshot(parts: readonly Part[], context: SnapshotContext): 
     void releaseSnapshots(begun)
     throw error
   }
-  if (!begun.some(isThenable)) return encode(begun as PartSnapshot[])
-  return Promise.all(begun.map((each) => Promise.resolve(each))).then(encode, (error: unknown) => {
+  if (!begun.some(isThenable)) return streamOf(begun as PartSnapshot[])
+  return Promise.all(begun.map((each) => Promise.resolve(each))).then(streamOf, (error: unknown) => {
     void releaseSnapshots(begun)
     throw error
   })
@@ -44,11 +48,11 @@ export function takeSnapshot(parts: readonly Part[], context: SnapshotContext): 
  */
 export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapshot | Promise<PartSnapshot> {
   const { version } = part
-  const open = (given: SnapshotData): PartSnapshot => ({
-    part,
-    version,
-    chunks: new EagerChunks(snapshotChunks(given), context?.signal ?? new AbortController().signal),
-  })
+  const open = (given: SnapshotData): PartSnapshot => {
+    const chunks = new EagerChunks(snapshotChunks(given), context?.signal ?? new AbortController().signal)
+    const isLive = liveReadingOf(part.machine, given)
+    return { part, version, chunks, isLive: () => !chunks.hasEnded && isLive() }
+  }
   const fail = (error: unknown): never => {
     throw part.failed(error)
   }
@@ -65,6 +69,7 @@ export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapsho
  * more commands are applied. An abort closes it, because its reader may not exist yet, or be waiting for a hung part.
  */
 class EagerChunks implements AsyncIterator<Uint8Array> {
+  hasEnded = false
   readonly #inner: AsyncIterator<Uint8Array>
   readonly #signal: AbortSignal
   readonly #onAbort = (): void => void this.return().catch(ignore)
@@ -90,7 +95,8 @@ class EagerChunks implements AsyncIterator<Uint8Array> {
     const result = await pulled
     // An aborted iterator may end early, which would look like a complete snapshot.
     this.#signal.throwIfAborted()
-    if (result.done === true) unwatchAbort(this.#signal, this.#onAbort)
+    this.hasEnded = result.done === true
+    if (this.hasEnded) unwatchAbort(this.#signal, this.#onAbort)
     return result
   }
 
@@ -100,6 +106,10 @@ class EagerChunks implements AsyncIterator<Uint8Array> {
     await this.#closed
     return { done: true, value: undefined }
   }
+}
+
+function streamOf(snapshots: readonly PartSnapshot[]): Chunks {
+  return markStream(encode(snapshots), () => snapshots.some(({ isLive }) => isLive()))
 }
 
 async function* encode(snapshots: readonly PartSnapshot[]): AsyncGenerator<Uint8Array, void> {

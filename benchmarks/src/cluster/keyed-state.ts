@@ -8,6 +8,7 @@ const KEYS_PER_PAGE = 256
 
 /** A command is a four-byte key followed by a value. All values have the same size. */
 export class KeyedState implements StateMachine<Uint8Array, number> {
+  readonly concurrentSnapshots = true
   readonly #pages: Uint8Array[] = []
   /** Pages that the snapshot in progress has not read yet. */
   #held = new Set<Uint8Array>()

@@ -50,6 +50,7 @@ export async function withoutDisk(state: Records, folder: string): Promise<State
       for (const [, value] of puts) bufferedBytes += value.length
       return bufferedBytes < FLUSH_BYTES ? undefined : beginFlush()
     },
+    concurrentSnapshots: true,
     async snapshot() {
       await beginFlush()
       await flushing

@@ -16,6 +16,8 @@ interface Held {
 }
 
 export class Locks implements StateMachine<Acquire, Token> {
+  /** Commands continue during a snapshot, so `snapshot` copies the state before it streams. */
+  readonly concurrentSnapshots = true
   protected held = new Map<string, Held>()
   protected lastToken = 0
 

@@ -43,6 +43,13 @@ export class BacklogWatch {
     this.#report((waitingCount * this.#busyMs) / Math.max(1, this.#entryCount))
   }
 
+  /** Leaves the time since the last sample out of the apply speed, because a snapshot has taken it. */
+  skip(now: number): void {
+    if (this.#sampledAt === null) return
+    this.#sampledAt = now
+    this.#sampledIndex = this.#runtime.appliedIndex
+  }
+
   /** Resets the backlog estimate once all committed entries are applied. */
   ended(): void {
     if (this.#sampledAt === null) return

@@ -32,8 +32,8 @@ export interface ApplierWork {
   /** Whether the next entries to apply are being read from the log store. */
   readonly isFetching: boolean
   /**
-   * Whether applying is on hold, because the state machine is preparing a snapshot or must first finish a commit to
-   * disk.
+   * Whether applying is on hold, because the state machine is preparing a snapshot, streams its live state, or must
+   * first finish a commit to disk.
    */
   readonly isHeld: boolean
   /** Number of queries whose promises haven't settled. */

@@ -1,6 +1,7 @@
 // Makes a leader offer leadership to another voter before it takes a snapshot, if its previous snapshot blocked the
 // event loop for about an election timeout or longer. The followers would otherwise elect a new leader, and the calls
-// in flight would fail. Every wait here is bounded: a snapshot is delayed, never prevented.
+// in flight would fail. A snapshot that holds commands for as long counts as blocking too. Every wait here is bounded: a
+// snapshot is delayed, never prevented.
 import { heardAt } from '../../core/progress.js'
 import { hasQuorum } from '../../core/quorum.js'
 import { responsivePeers } from '../../core/successor.js'
@@ -17,6 +18,8 @@ const BLOCKING_TIMEOUTS = 0.75
 const MAX_BLOCKED_MS = 16_000
 
 const BLOCKED_ADVICE = 'Give createStateMachine the option concurrentSnapshots, or have snapshot() yield small chunks'
+const HELD_ADVICE =
+  'Have snapshot() copy the state before its first await or yield, and set concurrentSnapshots = true. A wrapper must pass that property on'
 const CONCURRENT_ADVICE =
   'Look for long work beside the snapshot, such as a loop over many records, and for a part that is encoded in one go'
 
@@ -28,7 +31,10 @@ export function blockAllowanceMs({ electionTimeoutMs }: NodeRuntime['settings'])
 export class BlockingSnapshots {
   readonly #runtime: NodeRuntime
   readonly #transfers: Pick<Transfers, 'offer'>
-  /** How long this node's last snapshot blocked the event loop, in ms: 0 if it didn't, and null before the first one. */
+  /**
+   * How long this node's last snapshot blocked the event loop or held commands, in ms: 0 if it didn't, and null before the
+   * first one.
+   */
   blockedMs: number | null = null
   /** Whether this node, as a leader before its first snapshot, saw a voter stall when that voter's snapshot was due. */
   hasSeenStall = false
@@ -94,18 +100,14 @@ export class BlockingSnapshots {
     this.reset()
   }
 
-  /** Called when the snapshot in progress is durable or has failed. */
-  ended(isComplete: boolean): void {
+  /** Called when the snapshot in progress is durable or has failed. @param heldMs - how long commands waited for its stream */
+  ended(isComplete: boolean, heldMs: number): void {
     this.measureGap()
     this.#turnAt = null
-    const hasBlocked = this.#longestGapMs >= BLOCKING_TIMEOUTS * this.#runtime.settings.electionTimeoutMs
-    if (hasBlocked && (this.blockedMs ?? 0) === 0) {
-      const { id: node, logger, stateMachine } = this.#runtime.options
-      const advice = stateMachine.stepHost.hasConcurrentState ? CONCURRENT_ADVICE : BLOCKED_ADVICE
-      const fields = { node, blockedMs: Math.round(this.#longestGapMs), advice }
-      reportProblem(logger, 'warn', fields, 'Event loop blocked during a snapshot')
-    }
-    if (hasBlocked || isComplete) this.blockedMs = hasBlocked ? Math.min(this.#longestGapMs, MAX_BLOCKED_MS) : 0
+    const blockedMs = Math.max(this.#longestGapMs, heldMs)
+    const hasBlocked = this.#isLong(blockedMs)
+    if (hasBlocked && (this.blockedMs ?? 0) === 0) this.#warn(heldMs)
+    if (hasBlocked || isComplete) this.blockedMs = hasBlocked ? Math.min(blockedMs, MAX_BLOCKED_MS) : 0
   }
 
   /** Resets the wait for followers and the leadership offer, once the snapshot has begun or is no longer due. */
@@ -123,6 +125,22 @@ export class BlockingSnapshots {
     const now = this.#runtime.clock.now()
     this.#longestGapMs = Math.max(this.#longestGapMs, now - this.#turnAt)
     this.#turnAt = now
+  }
+
+  #isLong(blockedMs: number): boolean {
+    return blockedMs >= BLOCKING_TIMEOUTS * this.#runtime.settings.electionTimeoutMs
+  }
+
+  #warn(heldMs: number): void {
+    const { id: node, logger, stateMachine } = this.#runtime.options
+    if (this.#isLong(this.#longestGapMs)) {
+      const advice = stateMachine.stepHost.hasConcurrentState ? CONCURRENT_ADVICE : BLOCKED_ADVICE
+      const fields = { node, blockedMs: Math.round(this.#longestGapMs), advice }
+      reportProblem(logger, 'warn', fields, 'Event loop blocked during a snapshot')
+    } else {
+      const fields = { node, heldMs: Math.round(heldMs), advice: HELD_ADVICE }
+      reportProblem(logger, 'warn', fields, 'Commands held during a snapshot')
+    }
   }
 
   /**

@@ -63,6 +63,8 @@ export interface CommitPlan extends LogPosition {
 }
 
 export class DiskState implements Machine {
+  /** A state on disk streams from a read transaction of its database. */
+  readonly concurrentSnapshots = true
   readonly digest?: NonNullable<Machine['digest']>
   /** The total that the state has passed to `reportBuffered`. */
   bufferedBytes = 0

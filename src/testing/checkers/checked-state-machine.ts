@@ -17,6 +17,7 @@ import { print } from '../states/difference.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import { copyResult } from '../../node/application/copy-result.js'
+import { liveReadingOf, markStream } from '../../node/application/live-streams.js'
 import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
 import { BeforeProposeMistake, prepareCommand } from '../../node/application/before-propose.js'
 import { callAddsData } from '../../node/application/reserved-names.js'
@@ -78,6 +79,10 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     return this.#options.inner.wantedVersion
   }
 
+  get concurrentSnapshots(): boolean | undefined {
+    return this.#options.inner.concurrentSnapshots
+  }
+
   addsData(command: Command): boolean {
     return callAddsData(this.#options.inner, command)
   }
@@ -124,7 +129,8 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
       if (!context.signal.aborted) this.#checkDigest(context.index, digest)
     }
     const chunks = inner.snapshot(context)
-    const watch = (given: SnapshotData): AsyncIterable<Uint8Array> => digested(snapshotChunks(given), onEnd)
+    const watch = (given: SnapshotData): AsyncIterable<Uint8Array> =>
+      markStream(digested(snapshotChunks(given), onEnd), liveReadingOf(inner, given))
     return isThenable(chunks) ? chunks.then(watch) : watch(chunks)
   }
 

@@ -130,6 +130,7 @@ class SnapshotScenario {
     const bare: AnyStateMachine = {
       version: stateMachine.version,
       disk: stateMachine.disk,
+      concurrentSnapshots: stateMachine.concurrentSnapshots,
       apply: (command, context) => replica.applyIn(context, command),
       snapshot: (context) => stateMachine.snapshot(context) as unknown,
       restore: (chunks, meta) => {

@@ -11,6 +11,7 @@ import { print } from '../states/difference.js'
 import { harnessSignal } from '../states/harness-signal.js'
 import { detectImpurity, type Reads } from '../states/impurity-detector.js'
 import { activate } from '../states/replica.js'
+import { type IsLive, liveReadingOf } from '../../node/application/live-streams.js'
 import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
 import { type History, type Position, type Start, wantedVersionOf } from './state-machine-history.js'
 import type { Instance, Machine } from './state-machine-instances.js'
@@ -49,6 +50,8 @@ interface RunningSnapshot {
   readonly iterator: AsyncIterator<Uint8Array>
   /** The promise for the snapshot's first chunk, which has already been requested. */
   readonly first: Promise<IteratorResult<Uint8Array>>
+  /** While this is true and the stream hasn't ended, a node applies no command. */
+  readonly isLive: IsLive
 }
 
 /** One instance of the state machine, with its last applied index. */
@@ -146,8 +149,10 @@ export class Replica {
     const { index, version } = this.position
     activate(this.instance.stateMachine, version)
     const had = this.instance.machine.snapshot({ index, term: 1, version, signal })
-    const inner = snapshotChunks('then' in had ? await had : had)[Symbol.asyncIterator]()
-    if (!this.instance.usesFolder) return { iterator: inner, first: inner.next() }
+    const given = 'then' in had ? await had : had
+    const isLive = liveReadingOf(this.instance.machine, given)
+    const inner = snapshotChunks(given)[Symbol.asyncIterator]()
+    if (!this.instance.usesFolder) return { iterator: inner, first: inner.next(), isLive }
     const unlessOver = (pulled: IteratorResult<Uint8Array>): IteratorResult<Uint8Array> => {
       if (pulled.done === true) this.#unfinished = null
       return pulled
@@ -160,7 +165,7 @@ export class Replica {
       },
     }
     this.#unfinished = iterator
-    return { iterator, first: iterator.next() }
+    return { iterator, first: iterator.next(), isLive }
   }
 
   /** Takes a snapshot and returns all of its chunks. */

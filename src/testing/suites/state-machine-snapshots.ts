@@ -1,12 +1,13 @@
 // Conformance cases for the `snapshot` and `restore` methods of StateMachine. A snapshot captures the state at the time
-// of the call, regardless of what is applied while its chunks are pulled. A restore replaces either the whole state or
-// nothing.
+// of the call, regardless of what a node applies while its chunks are pulled. A restore replaces either the whole state
+// or nothing.
 import { isRaftError } from '../../base/errors.js'
 import type { Position } from './state-machine-history.js'
 import { type Replica, concat, expectChunk, streamOf } from './state-machine-replica.js'
 import { type Fixture, rule, type StateMachineCase } from './state-machine-rule.js'
 
-const AS_OF_THE_CALL = 'snapshot streams the state as of the call; while the chunks are pulled, apply continues'
+const AS_OF_THE_CALL =
+  'snapshot streams the state as of the call; with `concurrentSnapshots` or a `disk`, apply continues while the chunks are pulled'
 const WHOLE = 'restore replaces the whole state'
 const ALL_OR_NOTHING = 'when restore rejects, the old state is intact'
 
@@ -178,7 +179,7 @@ async function restoredFrom(fixture: Fixture, log: readonly unknown[], target?: 
 
 /**
  * Takes a snapshot while applying commands. One command is applied while each chunk is pending, one after each chunk
- * arrives, and the rest after the last chunk.
+ * arrives, and the rest after the last chunk. As on a node, none is applied while the stream may read the live state.
  */
 export async function snapshotWhileApplying(
   replica: Replica,
@@ -189,11 +190,12 @@ export async function snapshotWhileApplying(
   }: { readonly onChunk?: (chunk: Uint8Array) => void; readonly commitsEach?: boolean } = {},
 ): Promise<Uint8Array[]> {
   const rest = [...commands]
+  const { iterator, first, isLive } = await replica.beginSnapshot()
   const applyNext = async (): Promise<void> => {
+    if (isLive()) return
     if (rest.length > 0) await replica.apply(rest.shift())
     if (commitsEach) await replica.commit()
   }
-  const { iterator, first } = await replica.beginSnapshot()
   const chunks: Uint8Array[] = []
   for (let pull = first; ; pull = iterator.next()) {
     // Avoid an unhandled rejection: the pending chunk is awaited only after the next command is applied.

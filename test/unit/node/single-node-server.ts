@@ -16,6 +16,7 @@ import { TestClock, TestNetwork } from '../../support/test-cluster.js'
 
 /** A state machine that holds a list of bytes. Its snapshot has one chunk per byte, as of the first pull. */
 export class ByteList implements StateMachine<Uint8Array, number> {
+  concurrentSnapshots = true
   values: number[] = []
   readonly restored: SnapshotMeta[] = []
   readonly snapshots: SnapshotContext[] = []

@@ -16,6 +16,8 @@ const SWEEP_KEYS = 1_000
 export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
   /** Later versions add commands. Existing commands keep their meaning, except for scripts. */
   readonly version: number = NEWEST_VERSION
+  /** `captureSnapshot` fixes the content at the call, so writes needn't wait for the stream. */
+  readonly concurrentSnapshots = true
   /** This node's script cache. It is not part of the replicated state, and is lost on restart. */
   readonly scripts = new ScriptCache()
   #state = new KvState()

@@ -18,6 +18,7 @@ export interface AppliedEntry {
 
 export class LayerMachine implements StateMachine<ClusterCommand, ClusterAnswer> {
   readonly state: ClusterState = new ClusterState()
+  readonly concurrentSnapshots: boolean = this.state.concurrentSnapshots
   readonly version: number
   readonly #onApplied: (entry: AppliedEntry) => void
   readonly #pressure: BudgetPressure[] = []

@@ -2,6 +2,7 @@
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 
 export class ListMachine implements StateMachine<string, readonly string[]> {
+  readonly concurrentSnapshots = true
   #commands: readonly string[] = []
 
   get commands(): readonly string[] {

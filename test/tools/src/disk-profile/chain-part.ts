@@ -40,6 +40,7 @@ export const MEMORY_PART = 'memory'
 export class ChainPart implements StateMachine<Uint8Array, ChainState> {
   readonly chain: ChainMachine
   readonly version: number
+  readonly concurrentSnapshots: boolean
   readonly digest?: () => string
   readonly disk?: StateDisk
   readonly #name: string
@@ -61,6 +62,9 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
     this.#name = name
     this.#context = context
     this.chain = context.makeChain()
+    // Commands never wait for the stream of a state on disk.
+    if (isOnDisk) this.chain.concurrentSnapshots = true
+    this.concurrentSnapshots = this.chain.concurrentSnapshots
     this.version = this.chain.version
     if (this.chain.digest !== undefined) this.digest = this.chain.digest
     this.#phase = isOnDisk ? 'closed' : 'idle'

@@ -35,6 +35,7 @@ export class DiskMachine extends ChainMachine {
     this.#parts = partNames(settings).map((name) => new ChainPart(name, context, hasDisk && name !== MEMORY_PART))
     const inner = settings.isCombined ? combined(this.#parts, settings) : (this.#parts[0] as ChainPart)
     this.#inner = inner
+    this.concurrentSnapshots = inner.concurrentSnapshots === true
     if (inner.disk !== undefined) this.disk = inner.disk
     if (inner.digest !== undefined) this.digest = () => inner.digest?.({ version }) as string
   }
@@ -85,6 +86,7 @@ function combined(parts: readonly ChainPart[], { firstOfSecondPart }: DiskSettin
   }
   return {
     apply,
+    concurrentSnapshots: all.concurrentSnapshots,
     snapshot: (context) => all.snapshot(context),
     restore: (chunks, meta) => all.restore(chunks, meta),
     ...(all.digest && { digest: all.digest }),

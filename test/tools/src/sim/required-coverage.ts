@@ -166,6 +166,7 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   'point.replacedWhilePaused',
   'point.upgradedUnderLoad',
   'point.wireFormat',
+  'point.heldSnapshots',
   // Outcomes of reads in the core
   'read.ready',
   'read.retry',

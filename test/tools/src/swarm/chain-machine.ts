@@ -18,6 +18,12 @@ export interface ChainLatency {
   readonly slowMs: readonly [min: number, max: number]
 }
 
+interface ChainOptions {
+  readonly version?: number
+  readonly hasDigest?: boolean
+  readonly concurrentSnapshots?: boolean
+}
+
 /** Called with each command before it is applied. */
 type OnApply = (command: Uint8Array, context: ApplyContext) => void
 
@@ -27,6 +33,8 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
   readonly #onApply: OnApply | undefined
   readonly version: number
   readonly digest?: () => string
+  /** If false, the stream reads the live state, so a command that doesn't wait for it tears the snapshot (H52). */
+  concurrentSnapshots: boolean
   #state: ChainState = { hash: 1, count: 0 }
   /** Resolves when `apply` and `snapshot` stop hanging. Null if they aren't hanging. */
   #hung: Promise<void> | null = null
@@ -34,11 +42,12 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
   constructor(
     pace: ChainLatency | null = null,
     onApply?: OnApply,
-    { version = 1, hasDigest = false }: { version?: number; hasDigest?: boolean } = {},
+    { version = 1, hasDigest = false, concurrentSnapshots = true }: ChainOptions = {},
   ) {
     this.#pace = pace
     this.#onApply = onApply
     this.version = version
+    this.concurrentSnapshots = concurrentSnapshots
     if (hasDigest) this.digest = () => `${this.#state.hash}/${this.#state.count}`
   }
 
@@ -84,10 +93,10 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
 
   /** Returns the snapshot, after a delay if the machine is slow. No entry may be applied during the delay. */
   snapshot(): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>> {
-    if (this.#hung !== null) return this.#hung.then(() => chunksOf(this.#state))
+    if (this.#hung !== null) return this.#hung.then(() => this.#chunks())
     const pace = this.#pace
-    if (pace === null || !pace.host.random.chance(pace.slowRatio)) return chunksOf(this.#state)
-    return this.#wait(pace).then(() => chunksOf(this.#state))
+    if (pace === null || !pace.host.random.chance(pace.slowRatio)) return this.#chunks()
+    return this.#wait(pace).then(() => this.#chunks())
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, _meta?: SnapshotMeta): Promise<void> {
@@ -95,6 +104,18 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
     for await (const chunk of chunks) bytes.push(...chunk)
     const view = new DataView(Uint8Array.from(bytes).buffer)
     this.#state = { hash: view.getUint32(0), count: view.getUint32(4) }
+  }
+
+  #chunks(): AsyncIterable<Uint8Array> {
+    return this.concurrentSnapshots ? chunksOf(this.#state) : this.#liveChunks()
+  }
+
+  async *#liveChunks(): AsyncGenerator<Uint8Array> {
+    yield bytesOf(this.#state.hash)
+    const pace = this.#pace
+    if (this.#hung !== null) await this.#hung
+    else if (pace?.host.random.chance(pace.slowRatio) === true) await this.#wait(pace)
+    yield bytesOf(this.#state.count)
   }
 
   #wait({ host, slowMs }: ChainLatency): Promise<void> {
@@ -113,11 +134,14 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
 
 /** Yields the state in two chunks, so that entries can be applied between them. */
 export async function* chunksOf({ hash, count }: ChainState): AsyncGenerator<Uint8Array> {
-  for (const word of [hash, count]) {
-    const bytes = new Uint8Array(4)
-    new DataView(bytes.buffer).setUint32(0, word)
-    yield bytes
-  }
+  yield bytesOf(hash)
+  yield bytesOf(count)
+}
+
+function bytesOf(word: number): Uint8Array {
+  const bytes = new Uint8Array(4)
+  new DataView(bytes.buffer).setUint32(0, word)
+  return bytes
 }
 
 function stir(hash: number, word: number): number {

@@ -1,7 +1,7 @@
 // Checks that testStateMachine detects bugs: each faulty state machine fails the case that describes its fault, with a
 // small counterexample.
 import * as fc from 'fast-check'
-import type { StateMachine } from 'helios-raft'
+import { combine, type StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, test } from 'vitest'
 import { bySize } from '../../../support/test-size.js'
@@ -86,6 +86,27 @@ describe('testStateMachine on correct state machines', { timeout: 360_000 }, () 
     isOver = true
     await running
   })
+})
+
+describe('testStateMachine on a stream that reads the live state', () => {
+  const lazy = (concurrentSnapshots: boolean) => Object.assign(new machines.Lazy(), { concurrentSnapshots })
+
+  it.each([false, true])('a class with concurrentSnapshots: %s fails only if it declares that', async (isDeclared) => {
+    const failed = await failures(() => lazy(isDeclared), { only: AS_OF_CALL })
+    expect(failed.has(AS_OF_CALL)).toBe(isDeclared)
+  })
+
+  it.each([false, true])(
+    'a later part with concurrentSnapshots: %s fails only if it declares that',
+    async (isDeclared) => {
+      const command = fc.record({ part: fc.constantFrom('first', 'second'), command: note })
+      const failed = await failures(() => combine({ first: lazy(false), second: lazy(isDeclared) }), {
+        command,
+        only: AS_OF_CALL,
+      })
+      expect(failed.has(AS_OF_CALL)).toBe(isDeclared)
+    },
+  )
 })
 
 const DETERMINISTIC = 'apply reads no clock and draws no random numbers'

@@ -19,6 +19,7 @@ async function linesOf(chunks: AsyncIterable<Uint8Array>): Promise<unknown[]> {
 
 /** Stores notes by key, and the total number written. Its snapshot has one chunk for the counts and one per note. */
 export class Notes implements StateMachine<Note, unknown> {
+  concurrentSnapshots = true
   notes = new Map<string, string>()
   written = 0
 
