@@ -58,6 +58,7 @@ const LAZY_STOCK = `
 import { text } from 'node:stream/consumers'
 
 export const createStock = () => ({
+  concurrentSnapshots: true,
   items: new Map(),
   apply({ item, by }) {
     this.items.set(item, (this.items.get(item) ?? 0) + by)
