@@ -5,7 +5,7 @@
 // fingerprint of a few characters, and is hashed in full only if another string has the same fingerprint.
 import { ShardedMap } from './sharded-map.js'
 
-/** A shorter string isn't shared, because even its fingerprint would slow a restore by more than a tenth. */
+/** A shorter string isn't shared, because even its fingerprint would add much to the time of decoding it. */
 export const MIN_SHARED_LENGTH = 512
 /** A fingerprint covers this many characters at each end of a string, and as many in between. */
 const SAMPLE_COUNT = 12

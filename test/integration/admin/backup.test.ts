@@ -30,6 +30,7 @@ const nodeWith = (count: number, beforeChunk = async () => {}) =>
 /** Delays 50 steps of the encoding, as a busy application does: in all, for longer than a timeout of 2 s and its grace. */
 const withSlowSteps = (machine: StateMachine<any, any>) => ({
   ...machine,
+  concurrentSnapshots: machine.concurrentSnapshots,
   async *snapshot(context: SnapshotContext) {
     let stepCount = 0
     for await (const chunk of machine.snapshot(context) as AsyncIterable<Uint8Array>) {

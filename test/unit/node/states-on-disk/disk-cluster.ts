@@ -22,6 +22,7 @@ type Command = number | Uint8Array
  * `snapshotBytes`.
  */
 export class Counter {
+  readonly concurrentSnapshots = true
   total = 0
   snapshotBytes = 1_000
   /** The names of all calls to this state except `apply`, in order. */
