@@ -150,9 +150,6 @@ export function createStateMachine<State extends object, Command, Result>(
       },
     }),
   }
-  // Even without the option, the stream is fixed at the call. Not enumerable, because a copy such as `{ ...machine }` may
-  // replace `snapshot` with one that reads live state.
-  Object.defineProperty(machine, 'concurrentSnapshots', { value: true, writable: true, configurable: true })
   if (isConcurrent) keeperOfRestore.set(machine.restore, () => keepFields(state, migrations))
   const origin: Origin = {
     machine,
@@ -162,7 +159,15 @@ export function createStateMachine<State extends object, Command, Result>(
     capture: () => capture(state, migrations),
     migrate: (activeVersion) => migrations?.run(activeVersion) ?? false,
   }
-  return Object.assign(machine, { [ORIGIN]: origin })
+  return Object.assign(withOverlap(machine), { [ORIGIN]: origin })
+}
+
+/**
+ * Sets the property `concurrentSnapshots`, because even without that option the stream is fixed at the call. It isn't
+ * enumerable, because a copy such as `{ ...machine }` may replace `snapshot` with one that reads live state.
+ */
+function withOverlap<Machine extends object>(machine: Machine): Machine {
+  return Object.defineProperty(machine, 'concurrentSnapshots', { value: true, writable: true, configurable: true })
 }
 
 async function readPieces(chunks: AsyncIterable<Uint8Array>, host: StepHost | undefined): Promise<Uint8Array[]> {
