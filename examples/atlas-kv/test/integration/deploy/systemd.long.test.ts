@@ -56,6 +56,12 @@ function machine(name: string, environment: Readonly<Record<string, string>> = {
   return new Machine({ network, name, folders, environment })
 }
 
+it("no unit makes systemd remove the shared memory of the nodes' user", () => {
+  for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.service'))) {
+    expect(readText(`systemd/${name}`), name).toMatch(/^RemoveIPC=no$/m)
+  }
+})
+
 it.runIf(has('systemd'))('the systemd units pass systemd-analyze verify and its security threshold', async () => {
   const copies = join(network.directory, 'units')
   mkdirSync(copies)
