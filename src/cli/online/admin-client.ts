@@ -7,6 +7,7 @@ import { textOf } from '../../base/errors.js'
 import { isFields } from '../../base/values.js'
 import { attempt } from '../../base/thrown.js'
 import { CommandError } from '../command.js'
+import { agentFor } from './agent.js'
 import { inCommandTerms } from './command-terms.js'
 import type { Connection } from './connection.js'
 
@@ -77,14 +78,15 @@ export class Exchange {
   async *chunks(): AsyncGenerator<Uint8Array> {
     const { endpoint, route, call } = this.#request
     const { token, ca, timeoutMs } = this.#connection
-    const request = (endpoint.startsWith('https:') ? httpsRequest : httpRequest)(`${endpoint}/${route}`, {
+    const isHttps = endpoint.startsWith('https:')
+    const request = (isHttps ? httpsRequest : httpRequest)(`${endpoint}/${route}`, {
       method: call ? 'POST' : 'GET',
       headers: {
         Authorization: `Bearer ${token}`,
         ...(call && { 'Content-Type': 'application/json', [NODE_HEADER]: call.node }),
       },
-      // The global agent may use a proxy, and NODE_TLS_REJECT_UNAUTHORIZED would turn the check of certificates off.
-      agent: false,
+      agent: agentFor(isHttps, this.#silence.signal),
+      // NODE_TLS_REJECT_UNAUTHORIZED would turn the check of certificates off.
       rejectUnauthorized: true,
       ca,
       signal: this.#silence.signal,

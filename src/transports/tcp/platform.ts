@@ -1,11 +1,12 @@
 // The transport's platform dependencies: sockets, time and randomness. The simulator replaces them, so that the same
 // code runs on virtual sockets and a virtual clock. Not part of the public API; injected through a symbol in the
 // options.
-import { type AddressInfo, connect, createServer, type NetConnectOpts } from 'node:net'
+import { type AddressInfo, createServer, type NetConnectOpts } from 'node:net'
 import { freeBuffer } from '../../base/buffers.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { after, monotonicNow } from '../../base/timers.js'
 import { KEEP_ALIVE_MS } from './limits.js'
+import { dial } from './dial.js'
 import { DnsCache } from './dns-cache.js'
 import type { HostPort } from './options.js'
 import type { Proof, SecurityMode } from './security/credentials.js'
@@ -23,6 +24,7 @@ export interface TcpSocket {
   /** The security mode being tried or in use; absent on a plain socket. */
   readonly securityMode?: SecurityMode | null
   readonly closed: boolean
+  readonly destroyed?: boolean
   /** Bytes written that the kernel has not yet accepted. */
   readonly writableLength: number
   /**
@@ -87,7 +89,7 @@ function systemPlatform(): TcpPlatform {
   const lookup: NonNullable<Extract<NetConnectOpts, { port: number }>['lookup']> = (host, options, done) =>
     names.lookup(host, options, done)
   return {
-    connect: (place) => connect({ ...place, ...SOCKET_OPTIONS, lookup }),
+    connect: (place) => dial({ ...place, ...SOCKET_OPTIONS, lookup }),
     listen,
     lookUp: (host) => names.all(host),
     free: freeBuffer,

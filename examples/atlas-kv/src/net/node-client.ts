@@ -4,9 +4,10 @@ import { randomBytes } from 'node:crypto'
 import { Agent as HttpAgent, type IncomingMessage, request as requestPlain } from 'node:http'
 import { Agent as HttpsAgent, request as requestTls } from 'node:https'
 import { buffer } from 'node:stream/consumers'
+import type { ConnectionOptions } from 'node:tls'
 import type { SigningKey } from '../access/access.js'
 import { formatAddress, withoutZone } from '../config/values.js'
-import { isPlainServer, type Target, tlsOptions, type Trust } from './outbound.js'
+import { isPlainServer, open, type Target, tlsOptions, type Trust } from './outbound.js'
 import { formatProof, isSame, type Proof, signResponse, signRequest } from './signature.js'
 
 /** The `Authorization` scheme for signed requests. */
@@ -89,7 +90,7 @@ export class NodeClient {
   ): Promise<T> {
     const trust = this.#options.trust()
     const attempt = async (secured: Trust | null): Promise<T> => {
-      const agent = agentFor(secured, target)
+      const agent = agentFor(secured, target, request.signal)
       const conversation = { target, trust: secured, agent }
       try {
         const signed = await this.#signed(conversation, request)
@@ -155,9 +156,19 @@ export function createProof(
 }
 
 /** Creates a single-socket agent, so that the challenge and the request share a connection. */
-function agentFor(trust: Trust | null, target: Target): HttpAgent {
+function agentFor(trust: Trust | null, target: Target, signal: AbortSignal): HttpAgent {
   const options = { keepAlive: true, maxSockets: 1 }
-  return trust === null ? new HttpAgent(options) : new HttpsAgent({ ...options, ...tlsOptions(trust, target) })
+  const agent = trust === null ? new HttpAgent(options) : new HttpsAgent(options)
+  // The agent's own sockets could connect to themselves.
+  agent.createConnection = (request, done) => {
+    const { servername } = request as ConnectionOptions
+    open(target, trust && { ...tlsOptions(trust, target), servername }, signal).then(
+      (socket) => done?.(null, socket.setNoDelay()),
+      (error: Error) => done?.(error, undefined as never),
+    )
+    return undefined
+  }
+  return agent
 }
 
 function send({ target, trust, agent }: NodeConnection, request: NodeRequest): Promise<IncomingMessage> {

@@ -1,5 +1,6 @@
 // Outgoing connections to a node's client port. They use TLS if the cluster does, and verify the server's identity
 // against its certificate. Plaintext is used only if allowed.
+import { once } from 'node:events'
 import { connect as connectPlain, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { type Address, withoutZone } from '../config/values.js'
@@ -72,23 +73,28 @@ export async function dial(trust: Trust | null, target: Target, signal?: AbortSi
   }
 }
 
-function open({ address }: Target, tls: ConnectionOptions | null, signal?: AbortSignal): Promise<Socket> {
+/** Like `dial`, but with the given TLS options, and without a fallback to plaintext. */
+export async function open({ address }: Target, tls: ConnectionOptions | null, signal?: AbortSignal): Promise<Socket> {
   const { host, port } = address
-  return new Promise((resolve, reject) => {
-    signal?.throwIfAborted()
-    const socket = tls === null ? connectPlain({ host, port }) : connectTls({ host, port, ...tls })
-    const fail = (error: Error): void => {
-      signal?.removeEventListener('abort', onAbort)
-      socket.destroy()
-      reject(error)
-    }
-    const onAbort = (): void => fail(signal?.reason as Error)
-    signal?.addEventListener('abort', onAbort)
-    socket.once('error', fail)
-    socket.once(tls === null ? 'connect' : 'secureConnect', () => {
-      signal?.removeEventListener('abort', onAbort)
-      socket.off('error', fail)
-      resolve(socket)
-    })
-  })
+  signal?.throwIfAborted()
+  const socket = await connected(connectPlain({ host, port }), 'connect', signal)
+  // If nothing listens on a port of this machine, the kernel may pick it as the source, and the socket reaches itself.
+  const { localAddress, localPort, remoteAddress, remotePort } = socket
+  if (localPort !== undefined && localPort === remotePort && localAddress === remoteAddress) {
+    // After an orderly close, TIME-WAIT would keep the port's owner from listening for a minute.
+    socket.resetAndDestroy()
+    throw Object.assign(new Error(`connect ECONNREFUSED ${host}:${port}`), { code: 'ECONNREFUSED' })
+  }
+  return tls === null ? socket : await connected(connectTls({ host, ...tls, socket }), 'secureConnect', signal)
+}
+
+/** Waits for `event`, and destroys the socket if it fails or `signal` aborts first. */
+async function connected(socket: Socket, event: string, signal: AbortSignal | undefined): Promise<Socket> {
+  try {
+    await once(socket, event, { signal })
+    return socket
+  } catch (error) {
+    socket.destroy()
+    throw signal?.aborted === true ? signal.reason : error
+  }
 }

@@ -1,8 +1,8 @@
 // IPv6 link-local addresses include an interface name (zone id). None is really dialled here: the connection is
 // redirected to loopback.
 import { once } from 'node:events'
-import { Agent, createServer } from 'node:http'
-import { type AddressInfo, connect } from 'node:net'
+import { createServer } from 'node:http'
+import { type AddressInfo, Socket } from 'node:net'
 import type { PeerCertificate } from 'node:tls'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { peersOf } from '../../src/config/values.js'
@@ -22,9 +22,11 @@ it.each(['eth0', 'br-0a1b', 'enp3s0.100', '12'])(
 it("an HTTP request to a node's IPv6 link-local address connects using the zone id, but omits the zone id from the Host header", async () => {
   const server = createServer(({ headers }, response) => response.end(headers.host)).listen(0, '127.0.0.1')
   await once(server, 'listening')
-  const dial = vi
-    .spyOn(Agent.prototype, 'createConnection')
-    .mockImplementation(() => connect((server.address() as AddressInfo).port, '127.0.0.1'))
+  const loopback = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
+  const { connect } = Socket.prototype
+  const dial = vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket) {
+    return Reflect.apply(connect, this, [loopback]) as Socket
+  })
   onTestFinished(() => {
     dial.mockRestore()
     server.close()
@@ -35,7 +37,7 @@ it("an HTTP request to a node's IPv6 link-local address connects using the zone 
     signal: new AbortController().signal,
   })
   expect(text).toBe('[fe80::1]:8080')
-  expect(dial.mock.calls[0]?.[0]).toMatchObject(target.address)
+  expect(dial.mock.calls.flat(2)[0]).toMatchObject(target.address)
 })
 
 it('an IPv6 link-local address with a zone id matches a TLS certificate that lists the same IP address without a zone id', () => {

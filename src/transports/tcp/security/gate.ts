@@ -75,6 +75,8 @@ export class Gate {
     // validates the peer against the new ones.
     const credentials = this.#credentials
     raw.once('connect', () => {
+      // The socket had connected to itself, so no peer was reached.
+      if (raw.destroyed === true) return
       guarded.beginHandshake(securityMode)
       if (securityMode === 'plain') guarded.open({ securityMode })
       else encrypt(guarded, streamOf(raw), credentials, securityMode)
