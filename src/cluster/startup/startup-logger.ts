@@ -2,11 +2,24 @@
 // look like one that works.
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
+import { NEW_CLUSTER_WARNING } from '../../node/bootstrap/bootstrap.js'
+import { consoleLogger } from '../../node/platform/console-logger.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 import { isAboutCredentials } from '../../base/values.js'
 
 /** After this long without a response from the cluster, the reason is logged, and again whenever it changes, in ms. */
 const REPORT_INTERVAL_MS = 5_000
+
+/** Returns the logger of a process that gives none. It prints warnings, but nothing during an ordinary first start. */
+export function defaultLogger(): Logger {
+  const logger = consoleLogger('warn')
+  return {
+    ...logger,
+    warn(fields, message) {
+      if (message !== NEW_CLUSTER_WARNING) logger.warn(fields, message)
+    },
+  }
+}
 
 export class StartupLogger {
   readonly #logger: Logger

@@ -77,6 +77,10 @@ const RECHECK_INTERVAL_MS = 10_000
 const IN_PROGRESS_TEXT =
   'The cluster is being created: its first members are being added, and one of them then becomes the leader'
 
+/** Logged when a cluster is created, unless `join` names other addresses than those of the initial members. */
+export const NEW_CLUSTER_WARNING: string =
+  'Creating a new, empty cluster. That is right at a first start. If you expected data, stop the initial members, and check their directories'
+
 export class Bootstrap {
   readonly #runtime: NodeRuntime
   readonly #identity: Identity
@@ -374,7 +378,7 @@ export class Bootstrap {
     const members = list.map((member) => ({ ...member, storeId: storeOf(member.id) }))
     this.#runtime.push({ type: 'found', members, ...(stateVersion > 1 && { stateVersion }) })
     guard.onCreated()
-    if (earlier.unlistedJoinNames.length === 0) return
+    if (earlier.unlistedJoinNames.length === 0) return logger.warn({ node }, NEW_CLUSTER_WARNING)
     logger.warn(
       { node, join: earlier.unlistedJoinNames.join() },
       'Creating a new, empty cluster, because none is running at the addresses in join. That is right at a first start. Otherwise stop ' +

@@ -23,7 +23,10 @@ test("a node logs its store's warnings, and fails with RAFT_LOCKED when it loses
   const fatal = new Promise((resolve) => node.once('fatal', resolve))
   await node.start()
   await node.ready()
-  expect(logger.warn.mock.calls).toEqual([[{ node: 'a' }, 'It lies on sand.']])
+  expect(logger.warn.mock.calls).toEqual([
+    [{ node: 'a' }, 'It lies on sand.'],
+    [{ node: 'a' }, expect.stringContaining('Creating a new, empty cluster')],
+  ])
   const reason = new RaftError('RAFT_LOCKED', 'another machine has the log')
   lose(reason)
   expect(await fatal).toBe(reason)

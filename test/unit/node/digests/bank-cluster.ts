@@ -75,7 +75,9 @@ export class Cluster {
       const rewritten = this.rewrite(message, to.id, id)
       if (rewritten !== null) send(to, raft.decodeMessage(raft.encodeMessage(rewritten)))
     }
-    const record = (_: object, text: string) => void this.lines.push(`${id}: ${text}`)
+    const record = (_: object, text: string) => {
+      if (!text.startsWith('Creating a new, empty cluster')) this.lines.push(`${id}: ${text}`)
+    }
     const node = new raft.RaftNode<number>({
       id,
       bootstrap: this.#ids.map((each) => ({ id: each, address: each })),
