@@ -10,6 +10,7 @@ import type { RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { BackupReader } from './backup-reader.js'
+import { unstartedRestoresOf } from './stored-log.js'
 import { withoutSessions } from '../replicated/session-snapshot.js'
 import { makeRecoveredNonce, makeStoreId, randomId } from '../identity/store-identity.js'
 import { systemClock } from '../platform/system-clock.js'
@@ -94,6 +95,7 @@ async function restore(
     // Writing the identity first is safe: its boot count of 0 marks the stores as never started, so it has no effect
     // until the snapshot is committed. The other order could leave what looks like a directory that lost its log.
     await logStore.write({ identity, hardState: { currentTerm: meta.lastIncludedTerm, votedFor: null } })
+    await unstartedRestoresOf(logStore)?.mark(target.member.id)
     await sink.commit()
   } catch (error) {
     await sink.abort()

@@ -4,6 +4,7 @@ import { configurationProblem } from '../../core/configuration.js'
 import { isHistoryOf } from '../../core/term-history.js'
 import { isRaftError, RaftError } from '../../base/errors.js'
 import type { LogStore, RestoredLog } from '../../interfaces/log-store.js'
+import type { NodeStorePlace, UnstartedRestores } from '../../interfaces/node-log-options.js'
 import type { StoredSnapshot, RaftStorage } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { CORRUPTION_ADVICE } from '../failures/failures.js'
@@ -152,6 +153,11 @@ export function checkRestoreEnded({ identity }: RestoredLog): void {
     'RAFT_IDENTITY',
     'restoring a backup into these stores was interrupted, and its state is not there: run helios-raft restore again, then start',
   )
+}
+
+/** Returns the open store's record of restores; undefined unless it is one of the library's disk storages. */
+export function unstartedRestoresOf({ storePlace }: LogStore): UnstartedRestores | undefined {
+  return (storePlace as NodeStorePlace | undefined)?.unstartedRestores
 }
 
 /** Whether the log continues the snapshot: it holds the snapshot's last entry, or begins right after it. */

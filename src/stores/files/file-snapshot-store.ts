@@ -14,7 +14,13 @@ import { checkMeta, checkSource, hex, sinkOpenError, type SnapshotSource } from 
 import { changeFile, type DirectoryGuard, directoryOption, ensureDirectory, fileFailure } from './directory.js'
 import { fileCall } from './file-calls.js'
 import { readHeader, SnapshotFile } from './snapshot-file.js'
-import { parseSnapshotFileName, snapshotFileName, snapshotPaths, type SnapshotPosition } from './snapshot-names.js'
+import {
+  parseSnapshotFileName,
+  RESTORE_MARKER,
+  snapshotFileName,
+  snapshotPaths,
+  type SnapshotPosition,
+} from './snapshot-names.js'
 import { namesIn, openFile, removeFile } from './open-file.js'
 import { FileSink } from './snapshot-sink.js'
 import { volumeSpaceOf } from './space.js'
@@ -145,7 +151,8 @@ export class FileSnapshotStore implements SnapshotStore {
     const isReadOnly = this.#guard.isReadOnly === true
     if (!isReadOnly) await ensureDirectory(this.#directory)
     // Remove local snapshots that a crash left unfinished. They can't be resumed.
-    const names = isReadOnly ? await this.#names() : await this.#removeAll((name) => LOCAL.test(name))
+    const isUnfinished = (name: string): boolean => LOCAL.test(name) && name !== RESTORE_MARKER
+    const names = isReadOnly ? await this.#names() : await this.#removeAll(isUnfinished)
     const openState: OpenState = { closed: false, files: new Map(), sinks: new Map(), namesAtStart: names, sequence: 1 }
     for (const name of names) {
       const position = parseSnapshotFileName(name)

@@ -3,6 +3,15 @@
 import { join } from 'node:path'
 import type { LogIndex } from '../../core/types.js'
 
+/** The folder of the snapshots within a storage directory. */
+export const SNAPSHOTS_FOLDER = 'snapshots'
+
+/**
+ * The file that marks a restored store until its first start. It is named like an unfinished snapshot, so that 0.2,
+ * which knows no such marker, deletes it at a start too.
+ */
+export const RESTORE_MARKER = 'local-0.tmp'
+
 const NAME = /^snapshot-(\d{16})-(\d{16})\.snap(?:shot)?$/
 
 /** Sort key of a committed snapshot. */

@@ -5,6 +5,7 @@ import type { RaftStorage } from '../../interfaces/snapshot-store.js'
 import { checkKeys } from '../../base/option-checks.js'
 import { directoryOption } from '../files/directory.js'
 import { FileSnapshotStore } from '../files/index.js'
+import { SNAPSHOTS_FOLDER } from '../files/snapshot-names.js'
 import { LevelDirectory } from './level-directory.js'
 import { LevelLogStore } from './level-log-store.js'
 
@@ -13,8 +14,6 @@ export interface LevelStorageOptions {
   /** Created with mode 0700 when the node starts if it doesn't exist. Each node needs its own directory. */
   readonly directory: string
 }
-
-const SNAPSHOTS = 'snapshots'
 
 /**
  * Creates a LevelDB log store and a file snapshot store in one directory:
@@ -27,6 +26,6 @@ export function levelStorage(options: LevelStorageOptions): RaftStorage {
   const database = new LevelDirectory(location)
   return {
     logStore: new LevelLogStore({ database: database }),
-    snapshotStore: new FileSnapshotStore({ directory: join(location, SNAPSHOTS) }, database.storePlace),
+    snapshotStore: new FileSnapshotStore({ directory: join(location, SNAPSHOTS_FOLDER) }, database.storePlace),
   }
 }

@@ -1,11 +1,13 @@
 // atlasctl with files and directories: its errors when they are missing or it is interrupted, and the next step that it
 // suggests.
+import { spawnSync } from 'node:child_process'
 import { readdirSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import { fileURLToPath } from 'node:url'
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { fetchBackup, restoreFile, verifyBackup } from '../../src/tools/backup-file.js'
@@ -97,6 +99,24 @@ describe('atlasctl backup', () => {
     await expect(fetchBackup({ ...command, node: cut.node }, signal, new PassThrough().resume())).rejects.toThrow(
       /^no backup was made: .* truncated; discard the partial output;/,
     )
+  })
+
+  it.each([
+    ['its parent', '.'],
+    ['a subfolder', 'node-1/new'],
+  ])('a server refuses to start on an empty --data-dir after a restore into %s', { tags: 'slow' }, async (_, wrong) => {
+    const file = join(directory, 'state.backup')
+    writeFileSync(file, (await backup()).whole)
+    const restored = placeOf(join(directory, wrong))
+    await restoreFile({ command: 'restore', file, ...restored })
+    const own = placeOf(join(directory, 'node-1'))
+    const program = fileURLToPath(new URL('../../bin/helios-atlasd.js', import.meta.url))
+    const args = [program, '--listen=127.0.0.1:0', '--raft-listen=127.0.0.1:0', `--data-dir=${own.dataDirectory}`]
+    const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 })
+    expect(stderr).toContain(`restored for 'node-1' into '${restored.raftDirectory}' and never started`)
+    expect(status).toBe(1)
+    expect(readdirSync(own.raftDirectory)).toEqual([])
+    expect(readdirSync(own.dataDirectory)).not.toContain('founding.json')
   })
 
   it('backup verify accepts an intact file, and rejects a corrupt or missing one', async () => {
