@@ -1,11 +1,15 @@
 // Reads and checks admin tokens. No error shows a token, or a path that can't be read, where a token may have been put
 // by mistake.
 import { createHash, timingSafeEqual } from 'node:crypto'
-import { readFileSync, statSync } from 'node:fs'
 import { refuse } from '../base/option-checks.js'
-import { NOT_UTF8, secretLinesIn, textIn } from '../transports/tcp/security/credential-text.js'
+import {
+  NOT_UTF8,
+  readCredentialFileSync,
+  secretLinesIn,
+  textIn,
+  type UnreadableFile,
+} from '../transports/tcp/security/credential-text.js'
 import { MIN_SECRET_LENGTH } from '../transports/tcp/security/shared-secrets.js'
-import { MAX_FILE_BYTES } from '../transports/tcp/security/text-sources.js'
 import { isBytes, isFields } from '../base/values.js'
 
 /** Far below the 16 KiB that Node.js allows for all headers together. */
@@ -54,12 +58,11 @@ function textOf(source: unknown, name: string): string {
 function bytesOf(file: string, name: string): Uint8Array {
   try {
     // Synchronous, because a stalled disk may occupy the whole thread pool just when an operator asks for the status.
-    const stats = statSync(file)
-    if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return readFileSync(file)
+    return readCredentialFileSync(file, { mustBeRegular: true })
   } catch (error) {
-    refuse(`the file of ${name} can't be read (${(error as NodeJS.ErrnoException).code}): check its path and owner`)
+    const { code, message } = error as UnreadableFile
+    return refuse(`the file of ${name} can't be read (${code ?? message}): check its path and owner`)
   }
-  return refuse(`the file of ${name} is not a regular file of at most ${MAX_FILE_BYTES} bytes: check its path`)
 }
 
 function digestOf(text: string): Buffer {

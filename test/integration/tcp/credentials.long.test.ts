@@ -102,7 +102,7 @@ describe('TcpTransport credential updates', () => {
       [{ tls: { ...A, key: B.key } }, /tls\.key does not match tls\.cert/],
       [{ tls: B }, /tls\.cert is not for 'a'/],
       [{ tls: { ...A, ca: 'nothing' } }, /tls\.ca holds no certificate/],
-      [{ tls: { ...A, key: { file: '/no/such/file' } } }, /tls\.key names the file '\/no\/such\/file'/],
+      [{ tls: { ...A, key: { file: '/no/such/file' } } }, /tls\.key names a file that can't be read: .*ENOENT/],
       [{ secret: 'short' }, /fewer than 16 characters/],
     ]
     for (const [credentials, reason] of wrong) {
@@ -124,8 +124,9 @@ describe('TcpTransport credential updates', () => {
     const release = (): void => pipes.map((pipe) => openSync(pipe, 'r+')).forEach(closeSync)
     cleanups.push(release)
     await writeFile(join(folder, 'other'), 'written meanwhile')
-    release()
-    expect(await listening).toMatch(/not a regular file/)
+    // Keep them open, because on a busy machine the transport's thread may not have reached its `open` yet.
+    const writers = pipes.map((pipe) => openSync(pipe, 'r+'))
+    expect(await listening.finally(() => writers.forEach(closeSync))).toMatch(/not a regular file/)
   })
 
   it.runIf(has('mkfifo'))('updateCredentials succeeds while a read of the old credential files hangs', async () => {

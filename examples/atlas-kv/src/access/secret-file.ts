@@ -1,9 +1,8 @@
 // Reads a file of passwords or users, without its comments and empty lines. Error messages never include the file's
 // contents.
-import { type CredentialLine, NOT_UTF8, textIn } from '../config/credential-text.js'
+import { type CredentialLine, NOT_UTF8, readCredentialFile, textIn } from '../config/credential-text.js'
 import { StartError } from '../config/usage-error.js'
-import { readWhole } from '../config/whole-file.js'
-import { reasonOf } from '../node/start-error.js'
+import { unreadableError } from '../node/start-error.js'
 
 /** Enough for more than a thousand users. */
 const MAX_BYTES = 256 * 1024
@@ -32,13 +31,10 @@ type LineReader = (text: string, refuse: (problem: string) => never) => readonly
  * @param flag - the flag that names the file
  */
 export async function readSecretFile(path: string, flag: string, linesOf: LineReader): Promise<SecretFile> {
-  const where = `${flag} ${JSON.stringify(path)}`
-  const { bytes, isPublic, isLasting } = await readWhole(path, MAX_BYTES).catch((cause: unknown) => {
-    throw new StartError(`cannot read ${where}: ${reasonOf(cause)}`, { cause })
+  const { bytes, isPublic, isLasting } = await readCredentialFile(path, { maxBytes: MAX_BYTES }).catch((cause) => {
+    throw unreadableError(cause, flag)
   })
-  if (bytes.length > MAX_BYTES) {
-    throw new StartError(`${where} is larger than ${MAX_BYTES} bytes: is it the right file?`)
-  }
+  const where = `${flag} ${JSON.stringify(path)}`
   const content = textIn(bytes)
   if (content === null) throw new StartError(`${where} ${NOT_UTF8}`)
   if (content.trim() === '') throw new StartError(`${where} is empty: write a line into it, or drop the flag`)

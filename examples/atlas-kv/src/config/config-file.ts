@@ -2,7 +2,7 @@
 // `cluster`, `raft`, `storage` and `api` sections. Key names come from the settings table. Does no disk I/O.
 import { nearest } from '../log/nearest.js'
 import { type ConfigEntry, type ConfigNode, configTreeOf, type Position } from './config-tree.js'
-import { quote } from './flags.js'
+import { mayBeSecret, quote } from './flags.js'
 import { IGNORED_KEYS, TRANSLATED_KEYS } from './special-keys.js'
 import { keysOf, type Setting } from './setting.js'
 import { SETTINGS } from './settings.js'
@@ -260,7 +260,7 @@ class Reader {
 
 /** Describes why the text looks empty or mangled, or returns null if it looks fine. */
 function problemIn(text: string, setting: Setting | undefined): string | null {
-  const shown = setting?.isSecret === true ? '' : `, ${quote(text)}`
+  const shown = setting !== undefined && mayBeSecret(setting) ? '' : `, ${quote(text)}`
   if (text.trim() === '') return 'is empty: write a value, or remove the line'
   if (text.includes(REPLACEMENT_CHARACTER)) {
     return `contains a character that was lost in a change of encoding${shown}: retype it`

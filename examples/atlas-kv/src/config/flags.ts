@@ -23,6 +23,16 @@ export function valueFlag(name: string, placeholder: string, help: string): Flag
   return { name, kind: 'value', placeholder, help }
 }
 
+/** Whether the flag names a file of credentials or settings, whose content may be given by mistake. */
+export function namesFile({ placeholder }: FlagSpec): boolean {
+  return placeholder === 'FILE'
+}
+
+/** Whether the flag's value is a secret, or may be one by mistake. */
+export function mayBeSecret(spec: FlagSpec): boolean {
+  return spec.isSecret === true || namesFile(spec)
+}
+
 export function booleanFlag(name: string, help: string): FlagSpec {
   return { name, kind: 'boolean', help }
 }
@@ -106,7 +116,7 @@ export function parseBoolean(text: string): boolean | null {
  * secret
  */
 function unexpected(word: string, previous: FlagSpec | null): UsageError {
-  if (previous?.isSecret === true) {
+  if (previous !== null && mayBeSecret(previous)) {
     return new UsageError(`unexpected argument after --${previous.name}: put a value with spaces in quotes`)
   }
   return new UsageError(`unexpected argument ${quote(word)}: every setting is a flag (see --help)`)

@@ -1,4 +1,6 @@
-// Formats the output of `helios-atlasd --print-config`: each setting with its value and source. Pure.
+// Formats the output of `helios-atlasd --print-config`: each setting with its value and source.
+import { isPath } from './credential-text.js'
+import { namesFile } from './flags.js'
 import type { SettingValues } from './setting-values.js'
 import type { Setting } from './setting.js'
 
@@ -11,10 +13,16 @@ export function configText(
   values: SettingValues,
   derived: Readonly<Record<string, string>>,
 ): string {
-  const rows = settings.map(({ name, isSecret, defaultNote }): readonly [string, string, string] => {
-    if (values.has(name)) return [name, isSecret ? '(hidden)' : (values.text(name) ?? ''), values.where(name)]
+  const rows = settings.map((setting): readonly [string, string, string] => {
+    const { name, defaultNote } = setting
+    if (values.has(name)) return [name, shownValue(setting, values.text(name) ?? ''), values.where(name)]
     return [name, derived[name] ?? values.text(name) ?? defaultNote ?? '', 'default']
   })
   const widths = [0, 1].map((column) => Math.max(...rows.map((row) => (row[column] ?? '').length)))
   return rows.map((row) => `${row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  ')}\n`).join('')
+}
+
+function shownValue(setting: Setting, text: string): string {
+  if (setting.isSecret) return '(hidden)'
+  return namesFile(setting) && !isPath(text) ? '(hidden: no such file)' : text
 }

@@ -1,14 +1,19 @@
 // The certificate that this node presents to clients. The files are polled, so rotation needs no restart. Files are not
 // updated atomically, so a new certificate and key are loaded only once they have stopped changing and match each
 // other. Until then the old pair stays in use.
-import { readFileSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import type { Logger } from 'helios-raft'
 import type { CertificateFiles } from '../config/tls-options.js'
 import { StartError } from '../config/usage-error.js'
-import { NOT_PEM, textIn } from '../config/credential-text.js'
+import {
+  NOT_PEM,
+  readCredentialFile,
+  readCredentialFileSync,
+  textIn,
+  type UnreadableFile,
+} from '../config/credential-text.js'
 import { errorText } from '../log/error-text.js'
+import { unreadableError } from '../node/start-error.js'
 
 /** Polling interval for the files. */
 const POLL_MS = 1_000
@@ -80,8 +85,8 @@ export class Certificates {
     let pems: Pems | null = null
     let problem: string | null = null
     try {
-      const pair = { cert: await readAgain(cert, '--tls-cert'), key: await readAgain(key, '--tls-key') }
-      pems = ca === null ? pair : { ...pair, ca: await readAgain(ca, '--tls-ca') }
+      const pair = { cert: await readPem(cert, '--tls-cert'), key: await readPem(key, '--tls-key') }
+      pems = ca === null ? pair : { ...pair, ca: await readPem(ca, '--tls-ca') }
     } catch (error) {
       problem = errorText(error)
     }
@@ -128,18 +133,21 @@ function problemOf(pems: Pems, files: CertificateFiles): string | null {
 }
 
 function readNow(file: string, flag: string): string {
-  const where = `${JSON.stringify(file)} (${flag})`
   let bytes: Uint8Array
   try {
-    bytes = readFileSync(file)
+    bytes = readCredentialFileSync(file)
   } catch (error) {
-    throw new StartError(`cannot read ${where}: ${errorText(error)}`, { cause: error })
+    throw unreadableError(error as UnreadableFile, flag)
   }
-  return pemIn(bytes, where)
+  return pemIn(bytes, `${JSON.stringify(file)} (${flag})`)
 }
 
-async function readAgain(file: string, flag: string): Promise<string> {
-  return pemIn(await readFile(file), `${JSON.stringify(file)} (${flag})`)
+/** Reads a PEM file. Rejects with StartError. */
+export async function readPem(file: string, flag: string): Promise<string> {
+  const { bytes } = await readCredentialFile(file).catch((cause) => {
+    throw unreadableError(cause, flag)
+  })
+  return pemIn(bytes, `${JSON.stringify(file)} (${flag})`)
 }
 
 function pemIn(bytes: Uint8Array, where: string): string {

@@ -1,5 +1,6 @@
 // Builds one-line startup errors that state what failed, where, and how to fix it.
 import { isRaftError } from 'helios-raft'
+import { PATH_NOT_SHOWN, type UnreadableFile } from '../config/credential-text.js'
 import { StartError } from '../config/usage-error.js'
 import type { Address } from '../config/values.js'
 import { formatAddress } from '../config/values.js'
@@ -52,6 +53,18 @@ export function directoryError(error: unknown, directory: string, flag: string):
   const isRefused = error instanceof Error && 'code' in error && error.code === 'ENOENT'
   const reason = isRefused ? 'directories cannot be created there; choose another location (ENOENT)' : reasonOf(error)
   return new StartError(`cannot use directory ${JSON.stringify(directory)} (${flag}): ${reason}`, { cause: error })
+}
+
+/**
+ * Creates the error for a file of credentials or settings that can't be read.
+ * @param setting - the flag or variable that names the file
+ */
+export function unreadableError(cause: UnreadableFile, setting: string): StartError {
+  const message =
+    cause.path === undefined
+      ? `cannot read the file of ${setting}: ${reasonOf(cause)}; ${PATH_NOT_SHOWN}`
+      : `cannot read ${setting} ${JSON.stringify(cause.path)}: ${reasonOf(cause)}`
+  return new StartError(message, { cause })
 }
 
 /** Wraps an error from RaftNode.start. The library's messages already explain what happened and what to do. */

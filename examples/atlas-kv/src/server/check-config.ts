@@ -4,11 +4,12 @@ import { access, constants } from 'node:fs/promises'
 import type { Logger } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { readCredentials } from '../access/credentials.js'
+import { isPath, UnreadableFile } from '../config/credential-text.js'
 import type { AtlasOptions } from '../config/options.js'
 import { errorText } from '../log/error-text.js'
 import { oneLine } from '../log/one-line.js'
 import { Certificates } from '../net/certificates.js'
-import { reasonOf } from '../node/start-error.js'
+import { unreadableError } from '../node/start-error.js'
 import { raftCredentials } from './client-tls.js'
 
 /** Files that are loaded together. */
@@ -52,8 +53,9 @@ export async function checkConfig(options: AtlasOptions): Promise<string> {
 async function unreadableFiles(settings: readonly string[], { given }: AtlasOptions): Promise<readonly string[]> {
   const problems: string[] = []
   for (const { text: path, where } of settings.flatMap((name) => given.get(name) ?? [])) {
+    // Reading would drain a pipe, which `load` still needs.
     await access(path, constants.R_OK).catch((error: unknown) => {
-      problems.push(`cannot read ${JSON.stringify(path)} (${where}): ${reasonOf(error)}`)
+      problems.push(unreadableError(new UnreadableFile(error, isPath(path) ? path : undefined), where).message)
     })
   }
   return problems

@@ -1,9 +1,8 @@
 // Loads the server settings, including those in the --config file.
 import { type ConfigFile, parseConfigFile } from '../config/config-file.js'
+import { readCredentialFile } from '../config/credential-text.js'
 import { configPathOf, resolveAtlasOptions, wantsConfigCheck } from '../config/options.js'
-import { StartError } from '../config/usage-error.js'
-import { readWhole } from '../config/whole-file.js'
-import { reasonOf } from '../node/start-error.js'
+import { unreadableError } from '../node/start-error.js'
 import { checkConfig } from './check-config.js'
 
 /** Maximum size of a configuration file; enough for thousands of lines. */
@@ -24,11 +23,9 @@ export async function loadAtlasOptions(
 }
 
 async function readConfigFile(path: string): Promise<ConfigFile> {
-  const { bytes, isPublic } = await readWhole(path, MAX_BYTES).catch((cause: unknown) => {
-    throw new StartError(`cannot read ${JSON.stringify(path)} (--config): ${reasonOf(cause)}`, { cause })
+  // The settings may include passwords.
+  const { bytes, isPublic } = await readCredentialFile(path, { maxBytes: MAX_BYTES }).catch((cause) => {
+    throw unreadableError(cause, '--config')
   })
-  if (bytes.length > MAX_BYTES) {
-    throw new StartError(`${JSON.stringify(path)} (--config) is larger than ${MAX_BYTES} bytes: is it the right file?`)
-  }
   return parseConfigFile(bytes, path, isPublic)
 }

@@ -1,11 +1,9 @@
 // Loads the credentials that atlasctl presents and the CA that it trusts, from the files given by its flags.
-import { readFile } from 'node:fs/promises'
 import { firstPasswordIn } from '../access/password-file.js'
 import type { Login } from '../config/login-options.js'
 import { StartError } from '../config/usage-error.js'
-import { NOT_PEM, textIn } from '../config/credential-text.js'
+import { readPem } from '../net/certificates.js'
 import type { Trust } from '../net/outbound.js'
-import { reasonOf } from '../node/start-error.js'
 
 interface Credentials {
   readonly user: string
@@ -30,12 +28,7 @@ async function passwordIn(password: string | { readonly file: string }): Promise
 }
 
 async function authorityIn(file: string): Promise<string> {
-  const where = `${JSON.stringify(file)} (--tls-ca)`
-  const bytes = await readFile(file).catch((cause: unknown) => {
-    throw new StartError(`cannot read ${where}: ${reasonOf(cause)}`, { cause })
-  })
-  const text = textIn(bytes)
-  if (text === null) throw new StartError(`${where} ${NOT_PEM}`)
+  const text = await readPem(file, '--tls-ca')
   if (text.includes('-----BEGIN CERTIFICATE-----')) return text
-  throw new StartError(`${where} holds no certificate in PEM`)
+  throw new StartError(`${JSON.stringify(file)} (--tls-ca) holds no certificate in PEM`)
 }

@@ -111,6 +111,6 @@ it('a server warns that --requirepass is visible in the process list, and exits 
   const refused = new AtlasProcess('helios-atlasd.js', [...own, '--requirepass-file=/nonexistent/file'])
   expect(await refused.exited).toEqual({ code: 1, signal: null })
   expect(refused.stderr).toBe(
-    'helios-atlasd: cannot read --requirepass-file "/nonexistent/file": there is no such file or directory; check the path (ENOENT)\n',
+    'helios-atlasd: cannot read the file of --requirepass-file: there is no such file or directory; check the path (ENOENT); its path is not shown, in case it is the content instead\n',
   )
 })

@@ -85,7 +85,7 @@ describe('files that settings name', () => {
     const names = ['requirepass-file', 'users-file', 'raft-secret-file', 'tls-cert', 'tls-key', 'tls-ca']
     const directory = tempDirectory()
     const text = await check(names.map((name) => `--${name}=${join(directory, `no-${name}`)}`))
-    for (const name of names) expect(text).toContain(`no-${name}" (--${name}): there is no such file`)
+    for (const name of names) expect(text).toMatch(new RegExp(`--${name} ".*no-${name}": there is no such file`))
     expect(text).toContain('would not start')
   })
 
@@ -103,14 +103,14 @@ describe('files that settings name', () => {
   })
 
   it.each(['raft-secret-file', 'requirepass-file'])(
-    'a server that cannot read --%s names the file and its unexpanded ~/, not the port',
+    'a server that cannot read --%s names the error and the unexpanded ~/, not the port',
     { tags: 'slow' },
     (name) => {
       const program = fileURLToPath(new URL('../../bin/helios-atlasd.js', import.meta.url))
       const args = [program, '--listen=127.0.0.1:0', '--raft-listen=127.0.0.1:0', `--${name}=~/missing`]
       const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: tempDirectory(), encoding: 'utf8' })
       expect(status).toBe(1)
-      expect(stderr).toContain('~/missing')
+      expect(stderr).toContain('ENOENT')
       expect(stderr).not.toContain('cannot listen')
       expect(stdout).toContain(`--${name} has an unexpanded`)
     },

@@ -306,6 +306,6 @@ describe('Certificates', () => {
     writeFileSync(locked, '-----BEGIN ENCRYPTED PRIVATE KEY-----\nMA==\n-----END ENCRYPTED PRIVATE KEY-----\n')
     expect(make({ key: locked })).toThrow(/encrypted with a passphrase: decrypt it with/)
     expect(make({ cert: files.key })).toThrow(/one of them is not PEM|no certificate/)
-    expect(make({ ca: join(directory, 'none') })).toThrow(/cannot read .*none" \(--tls-ca\)/)
+    expect(make({ ca: join(directory, 'none') })).toThrow(/cannot read --tls-ca .*none"/)
   })
 })

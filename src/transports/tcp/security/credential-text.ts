@@ -1,8 +1,59 @@
-// Reads the text of credentials: decodes it, and tells secrets from comments and unfilled placeholders. The transport,
-// the admin handler and Atlas KV all use it. Atlas KV's package has a copy of the compiled file, so it must import
-// nothing from the library. No message includes a line's text.
+// Reads the text of credentials: loads and decodes it, and tells secrets from comments and unfilled placeholders. The
+// transport, the admin handler, the command and Atlas KV all use it. Atlas KV's package has a copy of the compiled file,
+// so it must import nothing from the library. No message includes a line's text, or a credential given as a path.
 import { isUtf8 } from 'node:buffer'
-import { stripVTControlCharacters } from 'node:util'
+import { existsSync, readFileSync, type Stats, statSync } from 'node:fs'
+import { access, type FileHandle, open } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { getSystemErrorMessage, stripVTControlCharacters } from 'node:util'
+
+/** Default limit of a credential file's size, far more than any certificate list needs. */
+export const MAX_FILE_BYTES: number = 1024 * 1024
+const PART_BYTES = 16 * 1024
+const READABLE_BY_ALL = 0o004
+/** A random secret may begin with a shorter name of an existing folder, such as `/` or `a/`. */
+const MIN_FOLDER_LENGTH = 4
+
+/** What a credential file may be. */
+export interface FileLimits {
+  /** @defaultValue MAX_FILE_BYTES */
+  readonly maxBytes?: number
+  /** Refuses a pipe or a device, which can't be read again. @defaultValue false */
+  readonly mustBeRegular?: boolean
+}
+
+export interface CredentialFile {
+  readonly bytes: Uint8Array
+  /** Whether the file is world-readable. */
+  readonly isPublic: boolean
+  /** Whether the file can be read again. False for a pipe. */
+  readonly isLasting: boolean
+}
+
+/**
+ * A credential file can't be read. The message is the reason alone. Node's own error is dropped, because its message,
+ * stack and fields repeat the path.
+ */
+export class UnreadableFile extends Error {
+  /** The system's error code, if there is one. */
+  readonly code: string | undefined
+  /** The path; undefined if it may be the credential itself. */
+  readonly path: string | undefined
+
+  constructor(error: unknown, path: string | undefined) {
+    const { code, errno, message } = error as NodeJS.ErrnoException
+    const description =
+      errno === undefined || errno >= 0 ? 'the path is invalid or forbidden' : getSystemErrorMessage(errno)
+    super(error instanceof UnsuitableFile ? message : `${description} (${code})`)
+    this.code = code
+    this.path = path
+  }
+}
+
+class UnsuitableFile extends Error {}
+
+/** Explains why a message has no path. */
+export const PATH_NOT_SHOWN: string = 'its path is not shown, in case it is the content instead'
 
 /** A line that is neither blank nor a comment. */
 export interface CredentialLine {
@@ -51,6 +102,75 @@ const PLACEHOLDERS: readonly RegExp[] = [
   /\$[{(]([A-Z_]{5,}|[A-Z\d_]{6,}|[a-z_.]{5,})[})]/,
   /\{\{-? [^{}]*\}\}|<%=? [^<>]*%>|\$\([a-z]+ [^()]*\)|`[a-z]+ [^`]*`/,
 ]
+
+/** Reads a whole file of credentials. @throws UnreadableFile */
+export async function readCredentialFile(path: string, limits: FileLimits = {}): Promise<CredentialFile> {
+  try {
+    const file = await open(path)
+    return await readOpenFile(file, limits).finally(() => file.close())
+  } catch (error) {
+    // Not `isPath`, which would block the event loop on a stalled disk.
+    const shown = await access(proofOf(path)).then(
+      () => path,
+      () => undefined,
+    )
+    throw new UnreadableFile(error, shown)
+  }
+}
+
+/** Like `readCredentialFile`, but doesn't limit the size of a pipe. @throws UnreadableFile */
+export function readCredentialFileSync(path: string, limits: FileLimits = {}): Uint8Array {
+  try {
+    checkFile(statSync(path), limits)
+    return readFileSync(path)
+  } catch (error) {
+    throw new UnreadableFile(error, isPath(path) ? path : undefined)
+  }
+}
+
+/** Whether a text is known to be a path, and may be printed: the file or its folder exists. */
+export function isPath(text: string): boolean {
+  try {
+    return existsSync(proofOf(text))
+  } catch {
+    // Under --permission, the error names the path.
+    return false
+  }
+}
+
+/** Returns the file or folder whose existence shows that `path` is no credential. */
+function proofOf(path: string): string {
+  const folder = dirname(path)
+  return folder.length >= MIN_FOLDER_LENGTH ? folder : path
+}
+
+function checkFile(stats: Stats, limits: FileLimits): void {
+  if (limits.mustBeRegular === true && !stats.isFile()) throw new UnsuitableFile('it is not a regular file')
+  if (stats.isFile()) checkSize(stats.size, limits)
+}
+
+function checkSize(sizeBytes: number, { maxBytes = MAX_FILE_BYTES }: FileLimits): void {
+  if (sizeBytes > maxBytes) throw new UnsuitableFile(`it is larger than ${maxBytes} bytes`)
+}
+
+async function readOpenFile(file: FileHandle, limits: FileLimits): Promise<CredentialFile> {
+  const stats = await file.stat()
+  checkFile(stats, limits)
+  const isPublic = process.platform !== 'win32' && (stats.mode & READABLE_BY_ALL) !== 0
+  return { bytes: await readAll(file, limits), isPublic, isLasting: stats.isFile() }
+}
+
+/** Reads in parts, because a pipe returns short reads, and may never end. */
+async function readAll(file: FileHandle, limits: FileLimits): Promise<Uint8Array> {
+  const parts: Uint8Array[] = []
+  for (let sizeBytes = 0; ;) {
+    const { bytesRead, buffer } = await file.read({ buffer: Buffer.alloc(PART_BYTES), position: null })
+    if (bytesRead === 0) return Buffer.concat(parts)
+    sizeBytes += bytesRead
+    checkSize(sizeBytes, limits)
+    parts.push(buffer.subarray(0, bytesRead))
+  }
+}
 
 /** Decodes UTF-8, and drops a byte order mark. Returns null if the bytes are not UTF-8 text. */
 export function textIn(bytes: Uint8Array): string | null {
