@@ -18,6 +18,7 @@ import {
 import { WalLogStore } from 'helios-raft/wal'
 import { newMemoryStores } from '../../src/base/store-traits.js'
 import { DirectoryFiles } from '../../src/stores/wal/directory-files.js'
+import { isNewClusterWarning } from '../support/new-cluster-warning.js'
 
 const EPOCH_MS = 1_700_000_000_000
 const SEGMENT_BYTES = 65_536
@@ -104,7 +105,9 @@ export class Machine implements Clock {
     logStore: LogStore
     snapshotStore: MemorySnapshotStore
   } {
-    const warn = (_: object, text = ''): void => void this.warnings.push(text)
+    const warn = (_: object, text = ''): void => {
+      if (!isNewClusterWarning(text)) this.warnings.push(text)
+    }
     const logger = { debug() {}, info() {}, warn, error: warn }
     const stores = { logStore: this.#logStore(), snapshotStore: new MemorySnapshotStore() }
     // It stands for a durable store, so the node must not refuse it as snapshots in memory.

@@ -5,6 +5,7 @@ import { type Cluster, openCluster } from 'helios-raft/cluster'
 import { onTestFinished } from 'vitest'
 import { encodedSize, messageLane } from '../../src/codec/message-codec.js'
 import { TestClock } from './test-cluster.js'
+import { isNewClusterWarning } from './new-cluster-warning.js'
 
 interface Layout {
   /** Round trips in ms by pair, such as `ac`. Others take 1 ms. */
@@ -91,7 +92,9 @@ export class FarCluster {
   /** Starts a member, with the stores of its previous run. */
   async start(id: string): Promise<void> {
     const { node, cluster, learners = '', seed = 0, snapshotBytes = 1 } = this.#layout
-    const warn = (_: object, text: string) => void this.warnings.push(`${id}: ${text}`)
+    const warn = (_: object, text: string) => {
+      if (!isNewClusterWarning(text)) this.warnings.push(`${id}: ${text}`)
+    }
     const logger = { debug() {}, info() {}, warn, error: warn }
     const options = { clock: this.clock, seed: 1_000 * seed + ++this.#startCount, logger, ...node }
     const storage = this.#storages.get(id) ?? memoryStorage()

@@ -2,6 +2,7 @@
 import { type Logger, MemoryNetwork, memoryStorage, type RaftStorage, type SnapshotPolicy } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { TestClock } from '../../support/test-cluster.js'
+import { isNewClusterWarning } from '../../support/new-cluster-warning.js'
 
 export const ALIVE_MS = 1_000
 /**
@@ -61,7 +62,7 @@ export class ProcessCluster {
     if (storage !== undefined) this.#disks.set(id, storage)
     const place = id in this.#initialMembers ? { members: this.#initialMembers } : { join: [...this.running.keys()] }
     const warn = (_: object, text: string): void => {
-      if (!IGNORED_WARNINGS.includes(text)) this.warnings.push(`${id}: ${text}`)
+      if (!IGNORED_WARNINGS.includes(text) && !isNewClusterWarning(text)) this.warnings.push(`${id}: ${text}`)
     }
     const logger: Logger = { debug() {}, info() {}, warn, error: warn }
     const node = {

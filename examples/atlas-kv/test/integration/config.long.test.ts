@@ -49,10 +49,10 @@ async function expectCluster(cwd: string, nodes: readonly (readonly [resp: numbe
   return processes
 }
 
-it('default.yaml starts a standalone node without warnings', async () => {
+it('default.yaml starts a standalone node, whose only warning is that its cluster is new', async () => {
   const { cwd, portOf } = await configsWithFreePorts()
   const [process] = await expectCluster(cwd, [[portOf(6379), '--config', 'configs/default.yaml']])
-  expect(process?.stdout).not.toContain('[WARN]')
+  expect(process?.stdout.match(/\[WARN\][^.]*/g)).toEqual(['[WARN] raft: Creating a new, empty cluster'])
 })
 
 it('servers started from the three sample config files, cluster-node1.yaml to cluster-node3.yaml, form a cluster', async () => {

@@ -3,6 +3,7 @@ import * as raft from 'helios-raft'
 import { onTestFinished } from 'vitest'
 import { decodeHello, encodeHello } from '../../../../src/codec/hello.js'
 import { TestClock } from '../../../support/test-cluster.js'
+import { isNewClusterWarning } from '../../../support/new-cluster-warning.js'
 
 export const IDS = ['a', 'b', 'c']
 export const TIMEOUT_MS = 500
@@ -76,7 +77,7 @@ export class Cluster {
       if (rewritten !== null) send(to, raft.decodeMessage(raft.encodeMessage(rewritten)))
     }
     const record = (_: object, text: string) => {
-      if (!text.startsWith('Creating a new, empty cluster')) this.lines.push(`${id}: ${text}`)
+      if (!isNewClusterWarning(text)) this.lines.push(`${id}: ${text}`)
     }
     const node = new raft.RaftNode<number>({
       id,
