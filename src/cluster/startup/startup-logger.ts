@@ -2,8 +2,8 @@
 // look like one that works.
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
-import { NEW_CLUSTER_WARNING } from '../../node/bootstrap/bootstrap.js'
-import { consoleLogger } from '../../node/platform/console-logger.js'
+import { NEW_CLUSTER_WARNING } from '../../node/platform/fallback-logger.js'
+import { consoleLogger } from '../../index.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 import { isAboutCredentials } from '../../base/values.js'
 

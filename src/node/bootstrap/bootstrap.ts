@@ -19,6 +19,7 @@ import type { FixedOptions } from '../options/options.js'
 import { ignore } from '../../base/promises.js'
 import { tagsOf } from '../options/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
+import { NEW_CLUSTER_WARNING } from '../platform/fallback-logger.js'
 import { sendOrLog } from '../platform/transport-errors.js'
 
 /** Looks up where a member may be dialled. The address book of the `peers` component implements it. */
@@ -76,10 +77,6 @@ const RECHECK_INTERVAL_MS = 10_000
 
 const IN_PROGRESS_TEXT =
   'The cluster is being created: its first members are being added, and one of them then becomes the leader'
-
-/** Logged when a cluster is created, unless `join` names other addresses than those of the initial members. */
-export const NEW_CLUSTER_WARNING: string =
-  'Creating a new, empty cluster. That is right at a first start. If you expected data, stop the initial members, and check their directories'
 
 export class Bootstrap {
   readonly #runtime: NodeRuntime

@@ -10,6 +10,10 @@ import { writeLine } from './console-logger.js'
 import { LogThrottle } from './logger.js'
 import { reasonOf, traceOf } from '../../base/thrown.js'
 
+/** Logged when a cluster is created, unless `join` names further addresses. Only a logger that was given gets it. */
+export const NEW_CLUSTER_WARNING: string =
+  'Creating a new, empty cluster. That is right at a first start. If you expected data, stop the initial members, and check their directories'
+
 export class FallbackLogger implements Logger {
   readonly #throttle: LogThrottle
 

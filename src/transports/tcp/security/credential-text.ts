@@ -8,7 +8,7 @@ import { dirname } from 'node:path'
 import { getSystemErrorMessage, stripVTControlCharacters } from 'node:util'
 
 /** Default limit of a credential file's size, far more than any certificate list needs. */
-export const MAX_FILE_BYTES: number = 1024 * 1024
+const MAX_FILE_BYTES = 1024 * 1024
 const PART_BYTES = 16 * 1024
 const READABLE_BY_ALL = 0o004
 /** A random secret may begin with a shorter name of an existing folder, such as `/` or `a/`. */
