@@ -120,11 +120,13 @@ export class OverloadLimit {
   #endPeriod(progress: Progress): void {
     const { budget } = this.#context
     const overload = this.#overload
-    const isQuiet =
-      !overload.hasRefused && !overload.hasTimedOut && budget.isHalfFree(this.#runtime.state.role === 'leader')
+    const isLeader = this.#runtime.state.role === 'leader'
+    const isQuiet = !overload.hasRefused && !overload.hasTimedOut && budget.isHalfFree(isLeader)
     overload.quietPeriods = isQuiet ? overload.quietPeriods + 1 : 0
-    // A limit outlasts a short lull, because proving the overload again would cost another round of timeouts.
-    if (isQuiet && (budget.overloadLimitBytes === null || overload.quietPeriods >= PERIODS_PER_TIMEOUT)) {
+    // A limit outlasts a short lull, because proving the overload again would cost another round of timeouts. But an
+    // idle leader has caught up, and the refusals of recurring bursts would otherwise keep its limit in force for ever.
+    const hasFallen = overload.quietPeriods >= PERIODS_PER_TIMEOUT || (isLeader && budget.usedBytes(true) === 0)
+    if (isQuiet && (budget.overloadLimitBytes === null || hasFallen)) {
       budget.overloadLimitBytes = null
       this.#overload = new Overload()
       this.#timer = null

@@ -95,6 +95,15 @@ describe('a cluster that is offered twice what it can apply', () => {
     await cluster.clock.run(8_000)
     expect(await burst(cluster, node, 94)).toEqual(new Set(['ok']))
   })
+
+  test.each([4_500, 4_900, 6_100])('admits whole bursts again that keep coming every %d ms', async (everyMs) => {
+    const cluster = await begin()
+    const node = cluster.nodes['a']!
+    await offer(cluster, () => node.propose(1), 12_000)
+    const call = () => Promise.all(Array.from({ length: 40 }, () => node.propose(1)))
+    await offer(cluster, call, 20_000, everyMs)
+    expect(Object.keys(await offer(cluster, call, 60_000, everyMs))).toEqual(['ok'])
+  })
 })
 
 describe.each(['a', 'b'])('calls on %s that finish within their timeouts', (id) => {
