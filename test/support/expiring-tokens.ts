@@ -10,13 +10,13 @@ export const THIS_BUILD = { ...raft, ...level, walStorage }
 export const CALL = { timeoutMs: 60_000 }
 export const HOUR_MS = 3_600_000
 
-/** Each key with the options of its put. */
-export type Puts = readonly (readonly [key: string, options?: object])[]
+/** Each key with the options of its put, and its value. */
+export type Puts = readonly (readonly [key: string, options?: object, value?: string])[]
 
 export function createTokens({ LevelState } = THIS_BUILD): level.LevelState<Puts, void> {
   return new (class extends LevelState<Puts, void> {
     protected override execute(puts: Puts, transaction: level.LevelTransaction): void {
-      for (const [key, options] of puts) transaction.database('tokens').put(key, 'ann', options)
+      for (const [key, options, value = 'ann'] of puts) transaction.database('tokens').put(key, value, options)
     }
   })()
 }

@@ -31,6 +31,7 @@ const UNREACHABLE =
 
 interface Deadline {
   readonly expiresAt: number
+  readonly valueBytes: number
 }
 
 export interface ExpiryUpgradeParts {
@@ -81,7 +82,8 @@ export class ExpiryUpgrade {
     }
     // Entries from before this start keep their effect, or a replay would delete keys that have long been permanent.
     if (lateDeadlines === null || !this.#isNew(timestamp)) return
-    for (const [key, expiresAt] of lateDeadlines) this.#add(key, expiresAt)
+    for (const [key, expiresAt] of lateDeadlines)
+      this.#add(key, { expiresAt, valueBytes: changes.get(key)?.length ?? 0 })
   }
 
   /** Discards the deadlines, because a snapshot hides which keys were written again. Other members still have them. */
@@ -154,10 +156,13 @@ export class ExpiryUpgrade {
   #nextGroup(): readonly (readonly [string, Deadline])[] {
     const commandBytes = layerAccess.get(this.#node)?.commandBytes() ?? Number.POSITIVE_INFINITY
     let leftBytes = Math.min(LEVEL_LIMITS.groupBytes, commandBytes / 2)
+    // Both entries read and rewrite the values in one turn of the event loop, on every member.
+    let leftValueBytes = LEVEL_LIMITS.pageBytes
     const group: (readonly [string, Deadline])[] = []
     for (const entry of this.#pending.entries().take(LEVEL_LIMITS.stepKeys)) {
       leftBytes -= sizeOf(entry[0])
-      if (leftBytes < 0 && group.length > 0) break
+      leftValueBytes -= entry[1].valueBytes
+      if ((leftBytes < 0 || leftValueBytes < 0) && group.length > 0) break
       group.push(entry)
     }
     return group
@@ -169,11 +174,11 @@ export class ExpiryUpgrade {
     return this.#clock.wallTime() - timestamp <= this.#clock.now() - this.#openedAt + CLOCK_GRAIN_MS
   }
 
-  #add(key: string, expiresAt: number): void {
+  #add(key: string, deadline: Deadline): void {
     if (this.#pendingBytes + sizeOf(key) > MAX_PENDING_BYTES) {
       return this.#parts.warn(`${PROBLEM} are too many to wait for the state's upgrade, so further ones never expire`)
     }
-    this.#pending.set(key, { expiresAt })
+    this.#pending.set(key, deadline)
     this.#pendingBytes += sizeOf(key)
   }
 

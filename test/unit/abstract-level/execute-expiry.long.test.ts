@@ -5,6 +5,7 @@ import { combine, MemoryNetwork } from 'helios-raft'
 import { ReplicatedLevel } from 'helios-raft/abstract-level'
 import { openCluster } from 'helios-raft/cluster'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { decodeCommand } from '../../../src/abstract-level/write-command.js'
 import { CALL, createTokens, HOUR_MS, type Puts, TokenCluster } from '../../support/expiring-tokens.js'
 import { SILENT } from '../../support/fake-runtime.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -105,6 +106,19 @@ describe('ttlMs in execute', { timeout: 180_000 }, () => {
     }
     cluster.node('a').reconfigure({ maxVersion: Infinity })
     await eventually(() => cluster.keysOf(...keys)).toEqual([''])
+  })
+
+  it('large values get their deadlines a few at a time, because an entry rewrites them in one turn', async () => {
+    const cluster = await new TokenCluster(['a']).start(() => ({ maxVersion: 1 }))
+    const keys = Array.from({ length: 6 }, (_, at) => String(at))
+    for (const key of keys) await cluster.propose([[key, SHORT, 'x'.repeat(400_000)]])
+    const propose = vi.spyOn(cluster.node('a'), 'propose')
+    cluster.node('a').reconfigure({ maxVersion: Infinity })
+    await eventually(() => cluster.keysOf(...keys)).toEqual([''])
+    const marks = propose.mock.calls
+      .map(([command]) => decodeCommand(command))
+      .filter(({ action }) => action.type === 'mark')
+    expect(Math.max(...marks.map(({ batches }) => batches[0]!.writes.length))).toBe(2)
   })
 
   it('a key expires in a nested part of combine, also after a restart', async () => {
