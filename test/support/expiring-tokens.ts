@@ -33,7 +33,7 @@ export class TokenCluster {
   readonly alarms: unknown[] = []
   readonly directory = tempDirectory()
   readonly #ids: readonly string[]
-  readonly #network = new raft.MemoryNetwork()
+  readonly network = new raft.MemoryNetwork()
   readonly #members = new Map<string, { node: raft.RaftNode<any, unknown>; tokens: level.LevelState<Puts, void> }>()
   #skippedMs = 0
   /** The disks need real time, but a test skips ahead instead of waiting for a deadline. */
@@ -76,7 +76,7 @@ export class TokenCluster {
       id,
       bootstrap: this.#ids.map((each) => ({ id: each, address: each })),
       stateMachine: wrap(tokens),
-      transport: this.#network.transport(id),
+      transport: this.network.transport(id),
       clock: this.clock,
       logger: { ...raft.consoleLogger('silent'), warn: (_, text) => void this.warnings.push(text) },
       ...build.walStorage({ directory: join(this.directory, id) }),

@@ -147,6 +147,8 @@ export class ExpiryUpgrade {
     const group = this.#nextGroup()
     const keys = group.map(([key]): Pair => [key, null])
     const markedAt = (await propose({ type: 'mark' }, keys)) as number
+    // A host of the application may resolve before this member has seen the writes that precede the mark.
+    await this.#node.waitFor(({ lastApplied }) => lastApplied >= markedAt)
     const unchanged = group.filter(([key, deadline]) => this.#pending.get(key) === deadline)
     await propose({ type: 'expire', markedAt }, unchanged.map(pairOf))
     for (const [key] of unchanged) this.#remove(key)

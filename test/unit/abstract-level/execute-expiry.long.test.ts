@@ -76,6 +76,26 @@ describe('ttlMs in execute', { timeout: 180_000 }, () => {
     expect(await cluster.keysOf('kept')).toEqual(['kept'])
   })
 
+  it('a rewritten key stays although a member that lags proposes the deadlines through another one', async () => {
+    const cluster = await new TokenCluster(IDS).start((id) => (id === 'c' ? { maxVersion: 1 } : {}))
+    const node = cluster.node('c')
+    const propose = async (command: unknown) => (await cluster.node('a').propose(command, CALL)).result
+    await using _ = new ReplicatedLevel({ node, machine: cluster.tokens('c'), propose }, 'tokens')
+    await cluster.propose([
+      ['kept', SHORT],
+      ['due', SHORT],
+    ])
+    await eventually(() => node.status().configuration.members.filter(({ metadata }) => metadata)).toHaveLength(2)
+    await cluster.keysOf()
+    cluster.network.partition(['a', 'b'], ['c'])
+    await cluster.propose([['kept']])
+    node.reconfigure({ maxVersion: Infinity })
+    await eventually(() => cluster.tokens('a').stats().format).toBe(3)
+    cluster.network.heal()
+    await eventually(() => cluster.keysOf('due')).toEqual(IDS.map(() => ''))
+    expect(await cluster.keysOf('kept')).toEqual(IDS.map(() => 'kept'))
+  })
+
   it('a key expires that is written while the node starts', async () => {
     const cluster = new TokenCluster(['a'])
     const started = cluster.start()
