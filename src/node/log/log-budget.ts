@@ -85,17 +85,6 @@ export class LogBudget {
     return this.#remaining(this.usedBytes(isLeader) + extraBytes)
   }
 
-  /**
-   * Returns the bytes that the overload limit still allows, beyond `extraBytes`. Below half of it, that is any size, so
-   * that a batch which follows `writable` isn't refused.
-   * @param factor - multiplies the limit
-   */
-  overloadCapacityBytes(isLeader: boolean, extraBytes: number, factor = 1): number {
-    const limitBytes = (this.overloadLimitBytes ?? Number.POSITIVE_INFINITY) * factor
-    const usedBytes = this.usedBytes(isLeader) + extraBytes
-    return usedBytes < limitBytes / 2 ? Number.POSITIVE_INFINITY : Math.max(0, limitBytes - usedBytes)
-  }
-
   /** Returns the bytes that may still be received, beyond `extraBytes`. An entry to write and apply counts once. */
   receivableBytes(extraBytes = 0): number {
     return this.#remaining(this.unpersistedBytes + Math.min(this.#committed.bytes, this.#persisted.bytes) + extraBytes)

@@ -9,10 +9,11 @@ import { ForwardDeadlines } from './forward-deadlines.js'
 
 const PERIODS_PER_TIMEOUT = 4
 /**
- * The shares of a call's timeout that the queues may take. A forwarded call waits in both. Much smaller shares would
- * refuse calls that can succeed.
+ * The shares of a call's timeout that the queues may take. A forwarded call waits in the follower's and the leader's,
+ * and then for the follower to apply it: that lag includes the leader's queue. Much smaller shares would refuse calls
+ * that can succeed.
  */
-const QUEUE_SHARES = { leader: 0.7, follower: 0.2 }
+const QUEUE_SHARES = { leader: 0.7, follower: 0.2, lag: 0.8 }
 /** The lowest limit, in commands of the recent average size, so that they are still written in batches. */
 const MIN_ADMITTED_COMMANDS = 4
 /** The periods in a row in which calls must time out despite progress. The end of a pause can cause one. */
@@ -31,6 +32,13 @@ interface Progress {
   readonly appliedBytes: number
   readonly appliedCommands: number
   readonly placedBytes: number
+}
+
+/** A queue at the end of a period, and what has left it in that period. */
+interface QueueSample {
+  readonly usedBytes: number
+  readonly doneBytes: number
+  readonly share: number
 }
 
 /** The evidence of an overload, from its first sign until the load falls. */
@@ -56,6 +64,11 @@ export class OverloadLimit {
   readonly #runtime: NodeRuntime
   readonly #context: OverloadContext
   #overload = new Overload()
+  /**
+   * A follower's limit on all that it has yet to apply, for one that is slower than the leader; null if there is none.
+   * `writable` ignores it, because the writes of other nodes may keep the follower behind for ever.
+   */
+  #lagLimitBytes: number | null = null
   /** Ends the period that is being measured; null while there is no sign of an overload. */
   #timer: Timer | null = null
 
@@ -64,6 +77,11 @@ export class OverloadLimit {
     this.#context = context
     this.limitTimeoutMs = context.defaultTimeoutMs
     this.forwards = new ForwardDeadlines(runtime, (timeoutMs) => this.timedOut(timeoutMs))
+  }
+
+  /** The lowered limit, in bytes; null if there is none. */
+  get limitBytes(): number | null {
+    return this.#lagLimitBytes ?? this.#context.budget.overloadLimitBytes
   }
 
   /** Records that a proposal was refused for lack of capacity. `isFull` is false if only this limit refused it. */
@@ -90,7 +108,13 @@ export class OverloadLimit {
     const { isFull, exceededTimeoutMs } = this.#overload
     if (!isFull && (timeoutMs === undefined || timeoutMs > exceededTimeoutMs)) return Number.POSITIVE_INFINITY
     const factor = Math.max(1, (timeoutMs ?? defaultTimeoutMs) / this.limitTimeoutMs)
-    return budget.overloadCapacityBytes(this.#runtime.state.role === 'leader', extraBytes, factor)
+    const isLeader = this.#runtime.state.role === 'leader'
+    const within = (limitBytes: number | null, usedBytes: number): number =>
+      limitBytes === null ? Number.POSITIVE_INFINITY : capacityOf(limitBytes * factor, usedBytes + extraBytes)
+    return Math.min(
+      within(budget.overloadLimitBytes, budget.usedBytes(isLeader)),
+      within(isLeader ? null : this.#lagLimitBytes, budget.usedBytes(true)),
+    )
   }
 
   close(): void {
@@ -122,12 +146,14 @@ export class OverloadLimit {
     const overload = this.#overload
     const isLeader = this.#runtime.state.role === 'leader'
     const isQuiet = !overload.hasRefused && !overload.hasTimedOut && budget.isHalfFree(isLeader)
-    overload.quietPeriods = isQuiet ? overload.quietPeriods + 1 : 0
+    const isQueueShort = budget.usedBytes(true) <= progress.appliedBytes
+    overload.quietPeriods = isQuiet && isQueueShort ? overload.quietPeriods + 1 : 0
     // A limit outlasts a short lull, because proving the overload again would cost another round of timeouts. But an
-    // idle leader has caught up, and the refusals of recurring bursts would otherwise keep its limit in force for ever.
-    const hasFallen = overload.quietPeriods >= PERIODS_PER_TIMEOUT || (isLeader && budget.usedBytes(true) === 0)
-    if (isQuiet && (budget.overloadLimitBytes === null || hasFallen)) {
+    // idle node has caught up, and the refusals of recurring bursts would otherwise keep its limit in force for ever.
+    const hasFallen = overload.quietPeriods >= PERIODS_PER_TIMEOUT || budget.usedBytes(true) === 0
+    if (isQuiet && (this.limitBytes === null || hasFallen)) {
       budget.overloadLimitBytes = null
+      this.#lagLimitBytes = null
       this.#overload = new Overload()
       this.#timer = null
       return
@@ -135,32 +161,45 @@ export class OverloadLimit {
     // A period without progress, as during an election, doesn't show how fast the cluster is.
     const hasProgress = progress.appliedBytes > 0
     overload.latePeriods = hasProgress && overload.hasTimedOut ? overload.latePeriods + 1 : 0
-    const isProven = overload.isFull || overload.latePeriods >= MIN_LATE_PERIODS || budget.overloadLimitBytes !== null
+    const isProven = overload.isFull || overload.latePeriods >= MIN_LATE_PERIODS || this.limitBytes !== null
     if (hasProgress && isProven) this.#adjust(progress)
     this.#beginPeriod()
   }
 
-  /** Sets the limit to what the node finishes in time, at the speed of the last period. */
+  /** Sets the limits to what the node finishes in time, at the speed of the last period. */
   #adjust({ periodMs, appliedBytes, appliedCommands, placedBytes }: Progress): void {
     const { budget, defaultTimeoutMs } = this.#context
+    const { exceededTimeoutMs, hasRefused, isFull } = this.#overload
     const isLeader = this.#runtime.state.role === 'leader'
     // A period can't measure a queue that is much shorter than itself.
-    const timeoutMs = Math.min(
-      defaultTimeoutMs,
-      Math.max(periodMs, this.#overload.exceededTimeoutMs || defaultTimeoutMs),
-    )
-    // A leader's queue ends at its state machine, and a follower's at the leader's log.
-    const drainedBytes = ((isLeader ? appliedBytes : Math.min(appliedBytes, placedBytes)) * timeoutMs) / periodMs
-    if (budget.overloadLimitBytes === null && budget.usedBytes(isLeader) <= drainedBytes) return
-    // If the queue has emptied, `drainedBytes` understates the speed. After a refusal, the limit held the load back.
-    const growth = this.#overload.hasRefused ? 2 : 1
-    const grownBytes = budget.isHalfFree(isLeader) ? growth * (budget.overloadLimitBytes ?? 0) : 0
-    const share = isLeader ? QUEUE_SHARES.leader : QUEUE_SHARES.follower
+    const timeoutMs = Math.min(defaultTimeoutMs, Math.max(periodMs, exceededTimeoutMs || defaultTimeoutMs))
     const leastBytes = Math.ceil((MIN_ADMITTED_COMMANDS * appliedBytes) / Math.max(1, appliedCommands))
-    const limitBytes = Math.max(Math.floor(drainedBytes * share), grownBytes, leastBytes)
-    budget.overloadLimitBytes = limitBytes < this.#runtime.settings.limits.uncommittedBytes ? limitBytes : null
+    const nextLimit = (limitBytes: number | null, { usedBytes, doneBytes, share }: QueueSample): number | null => {
+      const drainedBytes = (doneBytes * timeoutMs) / periodMs
+      if (limitBytes === null && usedBytes <= drainedBytes) return null
+      // If the queue has emptied, `drainedBytes` understates the speed. After a refusal, the limit held the load back.
+      const grownBytes = limitBytes !== null && usedBytes < limitBytes / 2 ? (hasRefused ? 2 : 1) * limitBytes : 0
+      const nextBytes = Math.max(Math.floor(drainedBytes * share), grownBytes, leastBytes)
+      return nextBytes < this.#runtime.settings.limits.uncommittedBytes ? nextBytes : null
+    }
+    const unapplied = { usedBytes: budget.usedBytes(true), doneBytes: appliedBytes }
+    if (isLeader) {
+      budget.overloadLimitBytes = nextLimit(budget.overloadLimitBytes, { ...unapplied, share: QUEUE_SHARES.leader })
+    } else if (placedBytes > 0 || isFull) {
+      // A follower that has forwarded nothing, as during its replay, has no speed to go by.
+      const doneBytes = Math.min(appliedBytes, placedBytes)
+      const unplaced = { usedBytes: budget.usedBytes(false), doneBytes, share: QUEUE_SHARES.follower }
+      budget.overloadLimitBytes = nextLimit(budget.overloadLimitBytes, unplaced)
+    }
+    const isLagging = !isLeader && exceededTimeoutMs > 0
+    this.#lagLimitBytes = isLagging ? nextLimit(this.#lagLimitBytes, { ...unapplied, share: QUEUE_SHARES.lag }) : null
     this.limitTimeoutMs = timeoutMs
     // A higher limit may satisfy `writable`.
     this.#runtime.wake()
   }
+}
+
+/** Below half of the limit, any size is admitted, so that a batch which follows `writable` isn't refused. */
+function capacityOf(limitBytes: number, usedBytes: number): number {
+  return usedBytes < limitBytes / 2 ? Number.POSITIVE_INFINITY : Math.max(0, limitBytes - usedBytes)
 }

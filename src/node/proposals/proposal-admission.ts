@@ -50,11 +50,12 @@ export class Admission {
     }
     const fits = sizeBytes <= budget.proposableBytes(isLeader) && pendingCount < MAX_PENDING_PROPOSALS
     // Every write passes here, so spare it the call while there is no overload limit.
-    const isLimited = budget.overloadLimitBytes !== null
+    const { limitBytes } = this.#overload
+    const isLimited = limitBytes !== null
     if (fits && (!isLimited || sizeBytes <= this.#overload.capacityBytes(timeoutMs))) return
     this.#overload.refused(!fits)
     const limit = isLimited
-      ? `, and at the current speed only ${budget.overloadLimitBytes} are admitted with a timeout of ${Math.round(this.#overload.limitTimeoutMs)} ms`
+      ? `, and at the current speed only ${limitBytes} are admitted with a timeout of ${Math.round(this.#overload.limitTimeoutMs)} ms`
       : ''
     const stall = this.#runtime.applyDelay
     throw new RaftError(

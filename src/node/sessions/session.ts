@@ -112,6 +112,8 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   readonly id: string
   readonly openedAt: LogIndex
   readonly #parts: ClientSessionParts<Command, Result>
+  /** What an entry of this session takes in the log beside its command. */
+  readonly #headerBytes: number
   /** Sequences above `#acknowledged` that have a result, will never run, or were abandoned. */
   readonly #settled = new Set<number>()
   /** Null until a call ends with an unknown outcome. */
@@ -127,6 +129,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     const { openedAt, lastSequence, acknowledged } = parts.opened
     this.id = parts.id
     this.#parts = parts
+    this.#headerBytes = SESSION_COMMAND_OVERHEAD_BYTES + encodeSessionId(parts.id).length
     this.openedAt = openedAt
     this.#lastSequence = lastSequence
     this.#acknowledged = acknowledged
@@ -232,7 +235,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   #admit(encoded: readonly Uint8Array[], call: AdmittedOptions): number {
     this.#requireOpen(call)
     try {
-      this.#parts.queue.checkCapacity(sizeOf(encoded), call.timeoutMs)
+      this.#parts.queue.checkCapacity(sizeOf(encoded, this.#headerBytes), call.timeoutMs)
       return this.#number(encoded.length, call.sequence)
     } catch (error) {
       throw isRaftError(error) ? inDoubt(error, call.sequence) : error
@@ -272,7 +275,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
         numberedAt,
         commands: isNew || earlier?.haveSameBytes ? encoded : undefined,
         count: encoded.length,
-        sizeBytes: sizeOf(encoded),
+        sizeBytes: sizeOf(encoded, this.#headerBytes),
         ifTerm: call.ifTerm,
         isForgotten: forgetAbandonedCalls,
         entries: () => encoded.map(encodeAt),
@@ -304,7 +307,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     return new Batcher({
       queue,
       what: `propose of session '${id}'`,
-      headerBytes: SESSION_COMMAND_OVERHEAD_BYTES + encodeSessionId(id).length,
+      headerBytes: this.#headerBytes,
       canShare: carriesLists(resultCodec as Codec<unknown>),
       acknowledgedBefore,
       entryOf: (sequence, batch) => {
@@ -385,8 +388,8 @@ function carriesLists(codec: Codec<unknown>): boolean {
 }
 
 /** Returns the approximate size of the commands in the log, in bytes. */
-function sizeOf(commands: readonly Uint8Array[]): number {
-  return commands.reduce((sum, { length }) => sum + length + SESSION_COMMAND_OVERHEAD_BYTES, 0)
+function sizeOf(commands: readonly Uint8Array[], headerBytes: number): number {
+  return commands.reduce((sum, { length }) => sum + length + headerBytes, 0)
 }
 
 /**

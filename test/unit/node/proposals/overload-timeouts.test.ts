@@ -10,10 +10,12 @@ const APPLY_MS = 100
 type Client = Pick<RaftNode<number>, 'propose'>
 
 /** Starts a cluster that 'a' leads. The members in `previous` speak the previous release's protocol. */
-async function begin({ applyMs = APPLY_MS, previous = [] as string[] } = {}): Promise<Cluster> {
+async function begin(
+  { applyMs = APPLY_MS, applyMsOfB = applyMs, previous = [] as string[] } = {} as Record<string, any>,
+): Promise<Cluster> {
   const cluster = new Cluster()
   return cluster.startAll((id) => ({
-    stateMachine: slowBank(cluster.clock, applyMs),
+    stateMachine: slowBank(cluster.clock, id === 'b' ? applyMsOfB : applyMs),
     isPreviousRelease: previous.includes(id),
   }))
 }
@@ -74,6 +76,13 @@ describe('a cluster that is offered twice what it can apply', () => {
     expect(counts['RAFT_OVERLOADED']).toBeGreaterThan(0)
   })
 
+  test.each([105, 200])('keeps acknowledging calls on a follower that takes %d ms for each', async (applyMsOfB) => {
+    const cluster = await begin({ applyMsOfB })
+    const call = () => cluster.nodes['b']!.propose(1)
+    await offer(cluster, call, 60_000)
+    expect((await offer(cluster, call, 20_000))['ok']).toBeGreaterThanOrEqual(0.6 * (20_000 / applyMsOfB))
+  })
+
   test('keeps acknowledging commands that take a second each', async () => {
     const cluster = await begin({ applyMs: 1_000 })
     const call = () => cluster.nodes['a']!.propose(1)
@@ -96,9 +105,15 @@ describe('a cluster that is offered twice what it can apply', () => {
     expect(await burst(cluster, node, 94)).toEqual(new Set(['ok']))
   })
 
-  test.each([4_500, 4_900, 6_100])('admits whole bursts again that keep coming every %d ms', async (everyMs) => {
+  test.each([
+    ['a', 4_500],
+    ['a', 4_900],
+    ['a', 6_100],
+    ['b', 4_900],
+    ['b', 6_100],
+  ])('admits whole bursts again that keep coming on %s every %d ms', async (id, everyMs) => {
     const cluster = await begin()
-    const node = cluster.nodes['a']!
+    const node = cluster.nodes[id]!
     await offer(cluster, () => node.propose(1), 12_000)
     const call = () => Promise.all(Array.from({ length: 40 }, () => node.propose(1)))
     await offer(cluster, call, 20_000, everyMs)
