@@ -4,6 +4,7 @@
 import { opendir, readdir, readFile, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { RaftError } from '../../base/errors.js'
+import { hasCode } from '../../base/values.js'
 import type { NodeId } from '../../core/types.js'
 import type { UnstartedRestores } from '../../interfaces/node-log-options.js'
 import type { DirectoryGuard } from './directory.js'
@@ -31,6 +32,8 @@ export class RestoreMarker implements UnstartedRestores {
   }
 
   async mark(id: NodeId): Promise<void> {
+    // Without that folder, the program has replaced the storage's snapshot store, and the backup is elsewhere.
+    if (await isMissing(join(this.#own.directory, SNAPSHOTS_FOLDER))) return
     await this.#files.write(RESTORE_MARKER, markerText(id))
   }
 
@@ -54,6 +57,13 @@ export class RestoreMarker implements UnstartedRestores {
   async refuseNewLog(id: NodeId | undefined): Promise<void> {
     if (id !== undefined && (await logKindIn(this.#own.directory)) === null) await this.refuseNearby(id)
   }
+}
+
+function isMissing(path: string): Promise<boolean> {
+  return stat(path).then(
+    () => false,
+    (error: unknown) => hasCode(error, 'ENOENT'),
+  )
 }
 
 function markerText(id: NodeId): string {

@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeF
 import { basename, join } from 'node:path'
 import { MemoryNetwork, memoryStorage, RaftNode, type RaftStorage, restoreBackup } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
+import { FileSnapshotStore } from 'helios-raft/files'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -134,6 +135,14 @@ describe.each(['wal', 'level'] as const)('%sStorage', (kind) => {
     await node.stop()
     await restore('a', storageIn(data))
     expect(await totalOn('a', storageIn(join(data, 'a')))).toBe(7)
+  })
+
+  it("a restore succeeds if another store replaces the storage's snapshots", async () => {
+    const directory = tempDirectory()
+    const snapshots = tempDirectory()
+    const storage = () => ({ ...storageIn(directory), snapshotStore: new FileSnapshotStore({ directory: snapshots }) })
+    await restore('a', storage())
+    expect(await totalOn('a', storage())).toBe(1_000)
   })
 
   it("a restore that was interrupted before its commit doesn't keep a node from starting", async () => {
