@@ -163,11 +163,20 @@ export function createStateMachine<State extends object, Command, Result>(
 }
 
 /**
- * Sets the property `concurrentSnapshots`, because even without that option the stream is fixed at the call. It isn't
- * enumerable, because a copy such as `{ ...machine }` may replace `snapshot` with one that reads live state.
+ * Sets the property `concurrentSnapshots`, because even without that option the stream is fixed at the call. A program
+ * may replace `snapshot` with one that reads live state, so the property is false then, and isn't copied by a spread.
  */
-function withOverlap<Machine extends object>(machine: Machine): Machine {
-  return Object.defineProperty(machine, 'concurrentSnapshots', { value: true, writable: true, configurable: true })
+function withOverlap<Machine extends { readonly snapshot: unknown }>(machine: Machine): Machine {
+  const { snapshot } = machine
+  return Object.defineProperty(machine, 'concurrentSnapshots', {
+    configurable: true,
+    get(this: Machine) {
+      return this.snapshot === snapshot
+    },
+    set(this: Machine, value: unknown) {
+      Object.defineProperty(this, 'concurrentSnapshots', { value, writable: true, configurable: true })
+    },
+  })
 }
 
 async function readPieces(chunks: AsyncIterable<Uint8Array>, host: StepHost | undefined): Promise<Uint8Array[]> {

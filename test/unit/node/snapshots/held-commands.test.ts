@@ -288,6 +288,10 @@ describe('combined and wrapped state machines', () => {
     return state
   }
 
+  function replaced(clock: Clock, machine: object): object {
+    return Object.assign(machine, { snapshot: () => slow(clock).snapshot() })
+  }
+
   /** Returns a wrapper with a stream of its own, which takes one chunk longer. */
   function wrapped(clock: Clock, inner: StateMachine<never, unknown>, passesFlag: boolean) {
     const { apply, version, disk, concurrentSnapshots } = inner
@@ -310,6 +314,14 @@ describe('combined and wrapped state machines', () => {
     ['a state on disk', 0, onDisk],
     ['a copy of a plain state machine', 0, () => ({ ...plain() })],
     ['a copy with a stream of its own', 4, (clock) => ({ ...plain(), snapshot: () => slow(clock).snapshot() })],
+    ['a plain state machine with a replaced stream', 4, (clock) => replaced(clock, plain())],
+    ['an heir of a plain state machine', 4, (clock) => replaced(clock, Object.create(plain()) as object)],
+    ['combined parts with a replaced stream', 4, (clock) => replaced(clock, combine({ a: plain() })), 'a'],
+    [
+      'a replaced stream that sets the flag',
+      0,
+      (clock) => Object.assign(replaced(clock, plain()), { concurrentSnapshots: true }),
+    ],
     ['a wrapper that passes the flag on', 0, (clock) => wrapped(clock, plain(), true)],
     ["a wrapper that doesn't", 2, (clock) => wrapped(clock, plain(), false)],
     [
