@@ -7,6 +7,7 @@ import { textOf } from '../base/errors.js'
 import { EXIT } from './command.js'
 import { commandFirst } from './command-first.js'
 import { isCommand, runCommand } from './run-command.js'
+import { withoutCredentials } from './stray-credentials.js'
 import { standardOutput } from './terminal.js'
 import { argumentsOf, HELP, type TryArguments } from './try-out/arguments.js'
 import { ChildProcesses } from './try-out/child-processes.js'
@@ -66,7 +67,7 @@ async function runMembers(): Promise<void> {
   const [help, asked] =
     name === 'vote' ? [VOTE_HELP, voteArgumentsOf(args)] : [name === 'try' ? HELP : OVERVIEW, argumentsOf(given)]
   if ('problem' in asked) {
-    console.error(`${asked.problem}\n\n${help}`)
+    console.error(`${withoutCredentials(asked.problem, process.argv.slice(2))}\n\n${help}`)
     process.exitCode = 2
   } else if ('help' in asked) {
     console.log(help)

@@ -4,6 +4,7 @@ import { isRaftError, textOf } from '../base/errors.js'
 import { exhaustionAdvice } from '../stores/files/exhaustion.js'
 import { causesOf, hasCode } from '../base/values.js'
 import { type Command, CommandError, EXIT } from './command.js'
+import { withoutCredentials } from './stray-credentials.js'
 import { type Streams, Terminal } from './terminal.js'
 
 export type CommandName =
@@ -53,7 +54,7 @@ export async function runCommand(name: CommandName, args: readonly string[], str
     // The library wraps what it doesn't know, with advice for a node.
     const error = causesOf(thrown).find((cause) => cause instanceof CommandError) ?? thrown
     const isInterrupted = streams.signal?.aborted === true
-    terminal.warn(isInterrupted ? 'interrupted' : textOf(error))
+    terminal.warn(isInterrupted ? 'interrupted' : withoutCredentials(textOf(error), args))
     const advice = hasCode(error, 'EBUSY', 'EPERM') ? exhaustionAdvice(error) : null
     if (advice !== null) terminal.warn(advice)
     return isInterrupted ? EXIT.interrupted : exitCodeOf(error)
