@@ -10,7 +10,7 @@ import {
 } from './backup-options.js'
 import { type BenchCommand, DATA_COMMANDS, type DataCommand, resolveDataCommand } from './data-options.js'
 import type { CommandUsage, Flags, FlagSpec } from './flags.js'
-import { HELP_FLAG, parseFlags, quote, VERSION_FLAG } from './flags.js'
+import { HELP_FLAG, mayBeSecret, parseFlags, quote, VERSION_FLAG } from './flags.js'
 import { loginOf } from './login-options.js'
 import { type DumpCommand, LOG_COMMAND, resolveLogCommand, type VerifyCommand } from './log-options.js'
 import { OPERATOR_COMMANDS, type OperatorCommand, resolveOperatorCommand } from './operator-options.js'
@@ -49,6 +49,8 @@ const COMMANDS: Readonly<Record<Command, CommandUsage>> = {
 
 const ALL_FLAGS: readonly FlagSpec[] = Object.values(COMMANDS).flatMap(({ flags }) => flags)
 
+const WORD_NOT_SHOWN = '(not shown, in case it is part of a credential)'
+
 /** Returns the --help text. */
 export function atlasctlHelp(): string {
   const blocks = Object.values(COMMANDS).map(({ usage, flags }) => `  ${usage}\n${flags.map(line).join('')}`)
@@ -63,6 +65,20 @@ function line({ name, placeholder, help }: FlagSpec): string {
 export function resolveAtlasctlOptions(
   argv: readonly string[],
   environment: Readonly<Record<string, string | undefined>> = {},
+): AtlasctlCommand | 'help' | 'version' {
+  try {
+    return commandOf(argv, environment)
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    let { message } = error
+    for (const word of splitArguments(argv).secretWords) message = message.replaceAll(quote(word), WORD_NOT_SHOWN)
+    throw message === error.message ? error : new UsageError(message)
+  }
+}
+
+function commandOf(
+  argv: readonly string[],
+  environment: Readonly<Record<string, string | undefined>>,
 ): AtlasctlCommand | 'help' | 'version' {
   const { words, flags } = parseArguments(argv)
   const [name] = words
@@ -100,20 +116,31 @@ function parseArguments(argv: readonly string[]): { readonly words: readonly str
 function splitArguments(argv: readonly string[]): {
   readonly words: readonly string[]
   readonly rest: readonly string[]
+  /** The words that may be the rest of an unquoted secret, because they follow its flag's value. */
+  readonly secretWords: readonly string[]
 } {
   const words: string[] = []
   const rest: string[] = []
+  const secretWords: string[] = []
   let takesValue = false
+  let followsSecret = false
   for (const [at, word] of argv.entries()) {
-    if (word === '--') return { words: [...words, ...argv.slice(at + 1)], rest }
+    if (word === '--') return { words: [...words, ...argv.slice(at + 1)], rest, secretWords }
     const isFlag = word.startsWith('-') && word !== '-'
     const flag = isFlag ? longName(word) : word
     if (isFlag || takesValue) rest.push(flag)
     else words.push(word)
+    if (isFlag) followsSecret = isSecretFlag(flag)
+    else if (followsSecret && !takesValue) secretWords.push(word)
     const spec = isFlag ? ALL_FLAGS.find(({ name }) => flag.replace(/^--?/, '') === name) : undefined
     takesValue = spec?.kind === 'value'
   }
-  return { words, rest }
+  return { words, rest, secretWords }
+}
+
+function isSecretFlag(flag: string): boolean {
+  const [given] = flag.replace(/^--?/, '').split('=')
+  return ALL_FLAGS.some((spec) => spec.name === given && mayBeSecret(spec))
 }
 
 function isCommand(name: string | undefined): name is Command {

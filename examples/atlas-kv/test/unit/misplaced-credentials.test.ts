@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { consoleLogger } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { readCredentials } from '../../src/access/credentials.js'
+import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import { parseConfigFile } from '../../src/config/config-file.js'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 import { Certificates } from '../../src/net/certificates.js'
@@ -46,6 +47,16 @@ describe.each(MISPLACED_CREDENTIALS)('%s in place of a path', (_, text) => {
 it("the error for a file's content that the shell has split into arguments shows none of them", async () => {
   const failure = await failureOf(() => resolveAtlasOptions(['--requirepass-file', 'HIDDEN-1', 'HIDDEN-2'], {}))
   expect(failure).toContain('unexpected argument after --requirepass-file')
+  expect(failure).not.toContain('HIDDEN')
+})
+
+it.each([
+  ['a stray argument', ['status', '--requirepass-file', 'HIDDEN-1', 'HIDDEN-2']],
+  ['an action', ['members', '--requirepass-file=HIDDEN-1', 'HIDDEN-2']],
+  ['the command', ['--requirepass-file', 'HIDDEN-1', 'HIDDEN-2', 'status']],
+])('a second password that atlasctl takes for %s is not shown', async (_, argv) => {
+  const failure = await failureOf(() => resolveAtlasctlOptions(argv))
+  expect(failure).toContain('not shown, in case it is part of a credential')
   expect(failure).not.toContain('HIDDEN')
 })
 
