@@ -187,6 +187,13 @@ export function endText(text: string, reason: EndReason, cause: unknown): string
   return text.includes(failure) ? text : `${text.replace(/\.$/, '')}. Why the node stopped: ${failure}`
 }
 
+/** The longest timeout of the calls' callers. It is finite, because a transport may encode messages as JSON. */
+export function longestTimeoutOf(calls: readonly { readonly callerTimeoutMs: number }[]): number {
+  let longestMs = 0
+  for (const { callerTimeoutMs } of calls) longestMs = Math.max(longestMs, callerTimeoutMs)
+  return Math.min(longestMs, Number.MAX_SAFE_INTEGER)
+}
+
 /** Tracks all unsettled calls of a node by deadline, using a single timer. */
 export class PendingCalls {
   readonly #clock: Clock

@@ -314,9 +314,9 @@ export class EventLoop implements Component {
     let bytes = 0
     for (const command of message.commands) bytes += command.length
     this.#unaccountedBytes += bytes
+    const isAppended = core.state.log.lastIndex > lastIndex
     if (bytes > admittedBytes) proposals.overload.refused(bytes > freeBytes)
-    else if (timeoutMs !== undefined && core.state.log.lastIndex > lastIndex)
-      proposals.overload.forwards.appended(timeoutMs)
+    else if (isAppended && timeoutMs !== undefined) proposals.overload.forwards.appended(timeoutMs)
   }
 
   /** A write that fails would stop the node. Without space it answers that it is busy, and keeps running. */

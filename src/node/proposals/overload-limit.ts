@@ -93,6 +93,8 @@ export class OverloadLimit {
 
   /** Records that a proposal wasn't applied within its timeout. */
   timedOut(timeoutMs: number): void {
+    // Even the shortest limited queue outlasts such a timeout, and a lost message suffices to exceed it.
+    if (timeoutMs < (QUEUE_SHARES.leader * this.#context.defaultTimeoutMs) / PERIODS_PER_TIMEOUT) return
     const overload = this.#overload
     overload.exceededTimeoutMs = Math.max(overload.exceededTimeoutMs, timeoutMs)
     if (this.#timer !== null) overload.hasTimedOut = true
@@ -176,7 +178,7 @@ export class OverloadLimit {
     const leastBytes = Math.ceil((MIN_ADMITTED_COMMANDS * appliedBytes) / Math.max(1, appliedCommands))
     const nextLimit = (limitBytes: number | null, { usedBytes, doneBytes, share }: QueueSample): number | null => {
       const drainedBytes = (doneBytes * timeoutMs) / periodMs
-      if (limitBytes === null && usedBytes <= drainedBytes) return null
+      if (limitBytes === null && usedBytes <= Math.max(drainedBytes, leastBytes)) return null
       // If the queue has emptied, `drainedBytes` understates the speed. After a refusal, the limit held the load back.
       const grownBytes = limitBytes !== null && usedBytes < limitBytes / 2 ? (hasRefused ? 2 : 1) * limitBytes : 0
       const nextBytes = Math.max(Math.floor(drainedBytes * share), grownBytes, leastBytes)

@@ -232,10 +232,3 @@ export function commandsOf(calls: readonly ProposalCall[]): readonly Uint8Array[
   for (const call of calls) for (const command of call.commands) commands.push(command)
   return commands
 }
-
-/** The longest timeout of the calls' callers. It is finite, because a transport may encode messages as JSON. */
-export function longestTimeoutOf(calls: readonly Pick<ProposalCall, 'callerTimeoutMs'>[]): number {
-  let longestMs = 0
-  for (const { callerTimeoutMs } of calls) longestMs = Math.max(longestMs, callerTimeoutMs)
-  return Math.min(longestMs, Number.MAX_SAFE_INTEGER)
-}

@@ -137,7 +137,7 @@ describe.each(['a', 'b'])('calls on %s that finish within their timeouts', (id) 
     const outcomes: Promise<string>[] = []
     const call = () => {
       outcomes.push(outcomeOf(node.propose(1, { timeoutMs: 20_000 })))
-      return node.propose(1, { timeoutMs: 500 })
+      return node.propose(1, { timeoutMs: 1_000 })
     }
     expect(await offer(cluster, call, 18_000, APPLY_MS)).toHaveProperty('RAFT_TIMEOUT')
     expect(new Set(await cluster.settled(Promise.all(outcomes)))).toEqual(new Set(['ok']))
