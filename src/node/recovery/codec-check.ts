@@ -12,6 +12,8 @@ const PAGE = { entryCount: 256, sizeBytes: 1024 * 1024 }
 
 interface CommittedLog {
   readonly firstIndex: LogIndex
+  /** The last index that the restored snapshot covers; 0 without one. */
+  readonly snapshotIndex: LogIndex
   /** The last index that this node knows to be committed. The state machine has accepted every entry up to it. */
   readonly commitIndex: LogIndex
   /** The newest configuration. */
@@ -41,7 +43,28 @@ export async function checkCodec(options: RunningOptions, log: CommittedLog): Pr
     // A session may have refused the command without decoding it. Then an earlier one decides.
     if (step === null || stateMachine.hasResultOf(step, entry.index)) break
   }
-  if (failure !== undefined) throw failure
+  if (failure !== undefined && !(await canBeginReplay(options, log))) throw failure
+}
+
+/**
+ * Whether the codec decodes the first committed command after the snapshot. Then the replay decides, because a later
+ * command may need what an earlier one adds to the state, such as a schema.
+ */
+async function canBeginReplay(options: RunningOptions, log: CommittedLog): Promise<boolean> {
+  const { snapshotIndex, commitIndex } = log
+  if (commitIndex === snapshotIndex) return false
+  const last = Math.min(commitIndex, snapshotIndex + SEARCH.entryCount)
+  const page = await readOrSkip(options, { first: snapshotIndex + 1, last })
+  log.check()
+  const entry = page.find((each) => each.type === 'command' || sessionCommandOf(each) !== null)
+  if (entry === undefined) return false
+  const step = sessionCommandOf(entry)
+  try {
+    options.codec.decode(step === null ? entry.data : (step.batch?.[0] ?? step.command))
+    return true
+  } catch {
+    return false
+  }
 }
 
 async function* newestFirst(options: RunningOptions, log: CommittedLog): AsyncGenerator<LogEntry> {

@@ -113,6 +113,28 @@ describe('a start without proof of a changed codec', () => {
     expect(await (await start(counter(), { codec })).propose('good')).toMatchObject({ result: 2 })
   })
 
+  it.each([false, true])('a codec may need what the replay adds to the state (snapshot: %s)', async (hasSnapshot) => {
+    const { start } = createRestarts()
+    const startWithSchemas = () => {
+      const machine = createStateMachine({
+        initialState: { schemas: [] as string[] },
+        apply: ({ schemas }, command: unknown) => schemas.push(command as string),
+      })
+      const decode = (data: Uint8Array): unknown => {
+        const command: unknown = msgpackCodec.decode(data)
+        if (command === 'row' && !machine.state.schemas.includes('schema')) throw new Error('unknown schema')
+        return command
+      }
+      return start(machine, { codec: { encode: msgpackCodec.encode, decode } })
+    }
+    const node = await startWithSchemas()
+    await node.propose('first')
+    if (hasSnapshot) await node.takeSnapshot()
+    await node.proposeMany(['schema', 'row'])
+    await node.stop()
+    expect(await (await startWithSchemas()).propose('row')).toMatchObject({ result: 4 })
+  })
+
   it('an unreadable entry under the snapshot prevents no start', async () => {
     const { start, storage } = await written((node) => node.propose('add'))
     const read = vi.spyOn(storage.logStore, 'read').mockRejectedValue(new RaftError('RAFT_CORRUPTION', 'damaged'))
@@ -134,7 +156,13 @@ describe('the search for the newest command', () => {
     }
     const options = { codec: jsonCodec, logStore: { read }, stateMachine: { newestVersion: 1 } }
     const configuration = { members: [], votersOutgoing: [], stateVersion }
-    const checked = checkCodec(options as never, { firstIndex: 1, commitIndex, configuration, check() {} })
+    const checked = checkCodec(options as never, {
+      firstIndex: 1,
+      snapshotIndex: commitIndex,
+      commitIndex,
+      configuration,
+      check() {},
+    })
     const isRefused = await checked.then(
       () => false,
       (error: RaftError) => error.code === REFUSAL.code,
