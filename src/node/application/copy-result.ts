@@ -61,7 +61,7 @@ function shallowCopy(value: object, links: Link[]): object {
     case 'Object':
       return copyObject(value, links)
     case 'NullPrototype':
-      return copyFields(value, Object.create(null) as object, links)
+      return isRawJson(value) ? value : copyFields(value, Object.create(null) as object, links)
     case 'Array':
       return copyArray(value as unknown[], links)
     case 'KeyedArray':
@@ -79,6 +79,11 @@ function shallowCopy(value: object, links: Link[]): object {
     case null:
       return value
   }
+}
+
+/** A result of `JSON.rawJSON` can't change, and `JSON.stringify` would write a copy as an object. */
+function isRawJson(value: object): boolean {
+  return (JSON as JSON & { isRawJSON(value: unknown): boolean }).isRawJSON(value)
 }
 
 function copyObject(object: object, links: Link[]): object {

@@ -38,6 +38,7 @@ describe('copyResult', () => {
     ['an Error', new Error('refused')],
     ['a promise', Promise.resolve()],
     ['a function', () => 1],
+    ['raw JSON', (JSON as JSON & { rawJSON(text: string): object }).rawJSON('12345678901234567890')],
     ['a subclass of Map', new (class Index extends Map {})()],
     ['a subclass of Array', new (class List extends Array {})()],
     ['an object with inherited fields', Object.create({ cents: 1 })],
