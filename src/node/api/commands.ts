@@ -106,8 +106,8 @@ export interface Commands<Command, Result> {
 export interface Snapshots {
   /**
    * Takes a snapshot of the state now, regardless of the snapshot policy, and resolves when it is on disk. It covers at least everything
-   * that this node had applied before the call; if the latest snapshot already does, you get that one. Commands continue to be applied in
-   * the meantime. Without `timeoutMs` it waits indefinitely.
+   * that this node had applied before the call; if the latest snapshot already does, you get that one. Commands wait while the state
+   * machine produces it, unless that has a `disk` or `concurrentSnapshots`. Without `timeoutMs` it waits indefinitely.
    * @returns the position in the log that the snapshot covers, and the members at that point
    * @throws RaftError RAFT_STATE_MACHINE, RAFT_STORAGE or RAFT_NO_SPACE (the snapshot failed, but the node keeps running), RAFT_TIMEOUT,
    *   RAFT_ABORTED, RAFT_OVERLOADED, RAFT_STOPPED
