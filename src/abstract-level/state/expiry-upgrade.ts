@@ -82,8 +82,9 @@ export class ExpiryUpgrade {
     }
     // Entries from before this start keep their effect, or a replay would delete keys that have long been permanent.
     if (lateDeadlines === null || !this.#isNew(timestamp)) return
-    for (const [key, expiresAt] of lateDeadlines)
+    for (const [key, expiresAt] of lateDeadlines) {
       this.#add(key, { expiresAt, valueBytes: changes.get(key)?.length ?? 0 })
+    }
   }
 
   /** Discards the deadlines, because a snapshot hides which keys were written again. Other members still have them. */
