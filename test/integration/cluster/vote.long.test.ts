@@ -119,7 +119,9 @@ describe.runIf(has('linux'))('helios-raft vote', { timeout: 240_000 }, () => {
 
   it('the `helios-raft vote` command prints a one-line error and exits with code 1 when its secret file is missing', async () => {
     const { code, output } = await machines.vote.run([...VOTE, '--join', 'a:7100', '--secret-file', 'missing'])
-    expect(output).toMatch(/^[^\n]*missing[^\n]*\n$/)
+    expect(output).toMatch(/^[^\n]*secret[^\n]*ENOENT[^\n]*\n$/)
+    // A bare name may be the secret itself.
+    expect(output).not.toContain('missing')
     expect(code).toBe(1)
   })
 })
