@@ -1,7 +1,7 @@
 // Opens the connection of one request to an admin handler, with the transport's guard against a connection to itself.
 // The guard needs the TCP socket, so TLS is added only once that has connected.
 import { once } from 'node:events'
-import { Agent as HttpAgent, type ClientRequestArgs } from 'node:http'
+import { Agent as HttpAgent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import type { Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
@@ -11,10 +11,13 @@ import { dial } from '../../transports/tcp/dial.js'
 export function agentFor(isHttps: boolean, signal: AbortSignal): HttpAgent {
   const agent = isHttps ? new HttpsAgent() : new HttpAgent()
   agent.createConnection = (options, done) => {
-    open(options, signal)
-      .then((socket) => (isHttps ? connectTls({ ...(options as ConnectionOptions), socket }) : socket))
+    const socket = dial({ host: options.host ?? undefined, port: Number(options.port), noDelay: true })
+    // Given a socket that is already connected, Node reports a server that speaks first as a reset, not as a parse error.
+    if (!isHttps) return socket
+    connected(socket, signal)
+      .then(() => connectTls({ ...(options as ConnectionOptions), socket }))
       .then(
-        (socket) => done?.(null, socket),
+        (secured) => done?.(null, secured),
         (error: Error) => done?.(error, undefined as never),
       )
     return undefined
@@ -22,11 +25,9 @@ export function agentFor(isHttps: boolean, signal: AbortSignal): HttpAgent {
   return agent
 }
 
-async function open({ host, port }: ClientRequestArgs, signal: AbortSignal): Promise<Socket> {
-  const socket = dial({ host: host ?? undefined, port: Number(port), noDelay: true })
+async function connected(socket: Socket, signal: AbortSignal): Promise<void> {
   try {
     await once(socket, 'connect', { signal })
-    return socket
   } catch (error) {
     socket.destroy()
     throw error

@@ -7,7 +7,7 @@ import { buffer } from 'node:stream/consumers'
 import type { ConnectionOptions } from 'node:tls'
 import type { SigningKey } from '../access/access.js'
 import { formatAddress, withoutZone } from '../config/values.js'
-import { isPlainServer, open, type Target, tlsOptions, type Trust } from './outbound.js'
+import { connectTcp, isPlainServer, open, type Target, tlsOptions, type Trust } from './outbound.js'
 import { formatProof, isSame, type Proof, signResponse, signRequest } from './signature.js'
 
 /** The `Authorization` scheme for signed requests. */
@@ -161,8 +161,10 @@ function agentFor(trust: Trust | null, target: Target, signal: AbortSignal): Htt
   const agent = trust === null ? new HttpAgent(options) : new HttpsAgent(options)
   // The agent's own sockets could connect to themselves.
   agent.createConnection = (request, done) => {
+    // Given a socket that is already connected, Node reports a server that speaks first as a reset, not as a parse error.
+    if (trust === null) return connectTcp(target.address).setNoDelay()
     const { servername } = request as ConnectionOptions
-    open(target, trust && { ...tlsOptions(trust, target), servername }, signal).then(
+    open(target, { ...tlsOptions(trust, target), servername }, signal).then(
       (socket) => done?.(null, socket.setNoDelay()),
       (error: Error) => done?.(error, undefined as never),
     )

@@ -75,17 +75,24 @@ export async function dial(trust: Trust | null, target: Target, signal?: AbortSi
 
 /** Like `dial`, but with the given TLS options, and without a fallback to plaintext. */
 export async function open({ address }: Target, tls: ConnectionOptions | null, signal?: AbortSignal): Promise<Socket> {
-  const { host, port } = address
   signal?.throwIfAborted()
-  const socket = await connected(connectPlain({ host, port }), 'connect', signal)
-  // If nothing listens on a port of this machine, the kernel may pick it as the source, and the socket reaches itself.
-  const { localAddress, localPort, remoteAddress, remotePort } = socket
-  if (localPort !== undefined && localPort === remotePort && localAddress === remoteAddress) {
+  const socket = await connected(connectTcp(address), 'connect', signal)
+  if (tls === null) return socket
+  return await connected(connectTls({ host: address.host, ...tls, socket }), 'secureConnect', signal)
+}
+
+/** Like `net.connect`, but a connection to itself fails with ECONNREFUSED. */
+export function connectTcp({ host, port }: Address): Socket {
+  const socket = connectPlain({ host, port })
+  socket.once('connect', () => {
+    // If nothing listens on a port of this machine, the kernel may pick it as the source, and the socket reaches itself.
+    const { localAddress, localPort, remoteAddress, remotePort } = socket
+    if (localPort === undefined || localPort !== remotePort || localAddress !== remoteAddress) return
     // After an orderly close, TIME-WAIT would keep the port's owner from listening for a minute.
     socket.resetAndDestroy()
-    throw Object.assign(new Error(`connect ECONNREFUSED ${host}:${port}`), { code: 'ECONNREFUSED' })
-  }
-  return tls === null ? socket : await connected(connectTls({ host, ...tls, socket }), 'secureConnect', signal)
+    socket.emit('error', Object.assign(new Error(`connect ECONNREFUSED ${host}:${port}`), { code: 'ECONNREFUSED' }))
+  })
+  return socket
 }
 
 /** Waits for `event`, and destroys the socket if it fails or `signal` aborts first. */
