@@ -22,6 +22,8 @@ describe('channels over TCP', () => {
     const [a = '', b = '', c = ''] = await freeAddresses(3)
     const founders = ['a', 'b', 'c'].map((id) => start({ id, members: { a, b, c }, storage: memoryStorage() }))
     const others = await Promise.all([...founders, start({ id: 'd', join: a })])
+    // On a busy machine, the cluster's creation and the join of 'd' can outlast a write's timeout.
+    await Promise.all(others.map(({ node }) => node.ready()))
     await Promise.all(others.map((cluster) => cluster.map('here').set(cluster.node.id, true)))
     const numbers = Array.from({ length: 130 }, (_, at) => at)
     const heard = others.map((cluster) => take(cluster.channel<[number, string]>('news').listen(), numbers.length))
