@@ -88,8 +88,9 @@ const faults: FaultPlan = {
 describe('a cluster lock', () => {
   it('a cluster lock has one holder at a time and increasing fencing tokens, despite faults', async () => {
     let granted = 0
-    // In some runs over 30 calls overlap during the failover, which is more than the checker can order.
-    for (const seed of [1, 2, 3, 4, 5, 6]) {
+    // A run grants the lock between 1 and 25 times, so further runs follow until enough grants have been checked. In
+    // some runs over 30 calls overlap during the failover, which is more than the checker can order.
+    for (let seed = 1; seed <= 6 || (granted <= 4 * ATTEMPTS && seed <= 20); seed++) {
       const { history } = await simulate({
         stateMachine: () => new ClusterState(),
         workload: [...hellos, ...attempts],

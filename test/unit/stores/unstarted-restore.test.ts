@@ -1,6 +1,7 @@
 // A backup that was restored one folder too high or too low keeps its node from starting empty, and nothing else does.
 // @module-tag slow
-import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cp } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { MemoryNetwork, memoryStorage, RaftNode, type RaftStorage, restoreBackup } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
@@ -186,7 +187,7 @@ it('a restore in the parent folder is noticed however many entries the folders h
 it("a copy of a restored store beside the node's folder, as for a drill, doesn't keep the node from starting", async () => {
   const data = tempDirectory()
   await restore('a', STORES.wal(join(data, 'drill')))
-  cpSync(join(data, 'drill'), join(data, 'drills', 'a'), { recursive: true })
+  await cp(join(data, 'drill'), join(data, 'drills', 'a'), { recursive: true })
   await startAndStop('a', STORES.wal(join(data, 'a')))
 })
 

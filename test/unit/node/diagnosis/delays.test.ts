@@ -143,6 +143,8 @@ describe('in real time', { tags: 'slow' }, () => {
     onTestFinished(() => node.stop({ transferMs: 0 }))
     await node.start()
     await node.ready()
+    // Leaves out the warning of a new cluster.
+    warnings.length = 0
     return { node, disk, warnings, kinds: () => findingsOf(node).map(({ kind }) => kind) }
   }
 

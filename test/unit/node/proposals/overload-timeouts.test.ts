@@ -65,25 +65,31 @@ describe('a cluster that is offered twice what it can apply', () => {
     ['b', 1, undefined],
     ['a', 200, undefined],
     ['b', 200, undefined],
-  ])('keeps its full speed for callers on %s, with %d sessions and the timeout %s', async (id, sessions, timeoutMs) => {
-    const cluster = await begin()
-    const client = sessions === 0 ? cluster.nodes[id]! : await sessionsOn(cluster, id, sessions)
-    const call = () => client.propose(1, { timeoutMs })
-    await offer(cluster, call, 40_000)
-    const counts = await offer(cluster, call, 20_000)
-    // It applies 200 commands in that time, and the calls of the last seconds are still pending.
-    expect(counts['ok']).toBeGreaterThanOrEqual(120)
-    expect(counts['RAFT_OVERLOADED']).toBeGreaterThan(0)
-  })
+  ])(
+    'the cluster keeps its full speed for callers on %s, with %d sessions and the timeout %s',
+    async (id, sessions, timeoutMs) => {
+      const cluster = await begin()
+      const client = sessions === 0 ? cluster.nodes[id]! : await sessionsOn(cluster, id, sessions)
+      const call = () => client.propose(1, { timeoutMs })
+      await offer(cluster, call, 40_000)
+      const counts = await offer(cluster, call, 20_000)
+      // It applies 200 commands in that time, and the calls of the last seconds are still pending.
+      expect(counts['ok']).toBeGreaterThanOrEqual(120)
+      expect(counts['RAFT_OVERLOADED']).toBeGreaterThan(0)
+    },
+  )
 
-  test.each([105, 200])('keeps acknowledging calls on a follower that takes %d ms for each', async (applyMsOfB) => {
-    const cluster = await begin({ applyMsOfB })
-    const call = () => cluster.nodes['b']!.propose(1)
-    await offer(cluster, call, 60_000)
-    expect((await offer(cluster, call, 20_000))['ok']).toBeGreaterThanOrEqual(0.6 * (20_000 / applyMsOfB))
-  })
+  test.each([105, 200])(
+    'the cluster keeps acknowledging calls on a follower that takes %d ms for each',
+    async (applyMsOfB) => {
+      const cluster = await begin({ applyMsOfB })
+      const call = () => cluster.nodes['b']!.propose(1)
+      await offer(cluster, call, 60_000)
+      expect((await offer(cluster, call, 20_000))['ok']).toBeGreaterThanOrEqual(0.6 * (20_000 / applyMsOfB))
+    },
+  )
 
-  test('keeps acknowledging commands that take a second each', async () => {
+  test('the cluster keeps acknowledging commands that take a second each', async () => {
     const cluster = await begin({ applyMs: 1_000 })
     const call = () => cluster.nodes['a']!.propose(1)
     await offer(cluster, call, 40_000, 500)
@@ -126,12 +132,12 @@ describe.each(['a', 'b'])('calls on %s that finish within their timeouts', (id) 
     [96, undefined],
     [390, 20_000],
     [390, Number.POSITIVE_INFINITY],
-  ])('are all admitted, in a burst of %d with the timeout %s', async (count, timeoutMs) => {
+  ])('the calls are all admitted, in a burst of %d with the timeout %s', async (count, timeoutMs) => {
     const cluster = await begin()
     expect(await burst(cluster, cluster.nodes[id]!, count, { timeoutMs })).toEqual(new Set(['ok']))
   })
 
-  test('are all admitted while calls with a shorter timeout fail beside them', async () => {
+  test('the calls are all admitted while calls with a shorter timeout fail beside them', async () => {
     const cluster = await begin()
     const node = cluster.nodes[id]!
     const outcomes: Promise<string>[] = []
@@ -144,7 +150,7 @@ describe.each(['a', 'b'])('calls on %s that finish within their timeouts', (id) 
   })
 
   test.each([6_500, 7_000, 7_500])(
-    'are all admitted after a pause of %d ms, in which others timed out',
+    'the calls are all admitted after a pause of %d ms, in which others timed out',
     async (pauseMs) => {
       const cluster = await begin()
       const node = cluster.nodes[id]!
