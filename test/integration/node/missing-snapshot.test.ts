@@ -8,6 +8,7 @@ import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Counter } from '../../support/counter.js'
+import { isNewClusterWarning } from '../../support/new-cluster-warning.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { TestClock } from '../../support/test-cluster.js'
@@ -54,7 +55,9 @@ function cluster(store: keyof typeof STORES, wrap = (snapshots: SnapshotStore) =
   const network = new MemoryNetwork()
   const start = async (id: 'a' | 'b', options: Pick<RaftNodeOptions, 'clock'> = {}) => {
     const warnings: string[] = []
-    const warn: Logger['warn'] = (fields, text) => void warnings.push(`${text}: ${JSON.stringify(fields)}`)
+    const warn: Logger['warn'] = (fields, text) => {
+      if (!isNewClusterWarning(text)) warnings.push(`${text}: ${JSON.stringify(fields)}`)
+    }
     const machine = new Counter()
     const { logStore, snapshotStore } = STORES[store]({ directory: join(root, id) })
     const node = new RaftNode({
