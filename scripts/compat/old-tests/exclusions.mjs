@@ -18,4 +18,23 @@ export const EXCLUSIONS = [
     file: 'test/unit/node/snapshots/failure-reports.test.ts',
     titles: ['failing snapshots are printed once, and appear in the status, diagnose and a metric until one succeeds'],
   },
+  {
+    step: "Expect a retry to reject if its result isn't plain",
+    file: 'test/simulation/simulate.test.ts',
+    titles: ['simulate() warns of a result that a session converts, even if no call is retried'],
+  },
+  {
+    step: 'Set concurrentSnapshots on a class that streams a copy',
+    file: 'test/unit/testing/suites/state-machine-suite.test.ts',
+    titles: [
+      'a snapshot holds the state at the time of the call',
+      'a state machine with a single snapshot bug fails the testStateMachine case for that bug',
+      'without a test runner, testStateMachine rejects with the name of the failed test case',
+    ],
+  },
+  {
+    step: 'Expect the warning of a new cluster',
+    file: 'test/unit/node/store-location.test.ts',
+    titles: ["a node logs its store's warnings, and fails with RAFT_LOCKED when it loses the lock"],
+  },
 ]
