@@ -1,6 +1,7 @@
 // Checks at the start that the codec can decode the newest committed command. A snapshot may cover all commands, so the
 // replay wouldn't notice a changed codec, and this node's first write would then stop every other member.
 import { RaftError, textOf } from '../../base/errors.js'
+import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex } from '../../core/types.js'
 import { decodeSessionEntry, type SessionCommand } from '../replicated/session-entry.js'
 import type { RunningOptions } from '../runtime/runtime.js'
@@ -29,7 +30,7 @@ interface CommittedLog {
 export async function checkCodec(options: RunningOptions, log: CommittedLog): Promise<void> {
   const { codec, stateMachine } = options
   // A program that is too old may lack commands too, and RAFT_VERSION explains that better.
-  if ((log.configuration?.stateVersion ?? 1) > stateMachine.newestVersion) return
+  if (stateVersionOf(log.configuration) > stateMachine.newestVersion) return
   let failure: RaftError | undefined
   for await (const entry of newestFirst(options, log)) {
     const step = sessionCommandOf(entry)

@@ -1,5 +1,6 @@
 // What a session remembers of the calls that it numbered, and that ended with an unknown outcome, so that their retries
 // can recognize another client's answer.
+import { BoundedMap } from '../../base/bounded-map.js'
 import { equalBytes } from '../../base/values.js'
 import type { LogIndex } from '../../core/types.js'
 import type { Codec } from '../../interfaces/codec.js'
@@ -23,7 +24,7 @@ interface FirstAttempt {
 export class ExpectedRetries<Command> {
   readonly #codec: Codec<Command>
   /** The latest `MAX_ANSWERS` calls, by their first sequence. */
-  readonly #calls = new Map<number, FirstAttempt>()
+  readonly #calls = new BoundedMap<number, FirstAttempt>(MAX_ANSWERS)
 
   constructor(codec: Codec<Command>) {
     this.#codec = codec
@@ -31,8 +32,6 @@ export class ExpectedRetries<Command> {
 
   add(sequence: number, numberedAt: LogIndex, encoded: readonly Uint8Array[]): void {
     this.#calls.set(sequence, { numberedAt, checksums: encoded.map(commandChecksum) })
-    const [oldest] = this.#calls.keys()
-    if (this.#calls.size > MAX_ANSWERS) this.#calls.delete(oldest as number)
   }
 
   /** Records a retry. Returns undefined unless it repeats one of these calls. */
