@@ -9,6 +9,7 @@ import {
   type RaftNodeOptions,
 } from 'helios-raft'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { isNewClusterWarning } from '../../../support/new-cluster-warning.js'
 import { poll } from '../../../support/poll.mjs'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
 import { findingsOf } from './clusters.js'
@@ -130,7 +131,9 @@ describe('in real time', { tags: 'slow' }, () => {
     const disk = { wait: async (): Promise<unknown> => undefined }
     storage.logStore.write = (batch) => disk.wait().then(() => write(batch))
     const warnings: string[] = []
-    const warn = (_: object, text: string): void => void warnings.push(text)
+    const warn = (_: object, text: string): void => {
+      if (!isNewClusterWarning(text)) warnings.push(text)
+    }
     const node = new RaftNode<any, any>({
       id: 'a',
       bootstrap: [{ id: 'a', address: 'a' }],
@@ -143,8 +146,6 @@ describe('in real time', { tags: 'slow' }, () => {
     onTestFinished(() => node.stop({ transferMs: 0 }))
     await node.start()
     await node.ready()
-    // Leaves out the warning of a new cluster.
-    warnings.length = 0
     return { node, disk, warnings, kinds: () => findingsOf(node).map(({ kind }) => kind) }
   }
 
