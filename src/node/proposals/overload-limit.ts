@@ -79,9 +79,11 @@ export class OverloadLimit {
     this.forwards = new ForwardDeadlines(runtime, (timeoutMs) => this.timedOut(timeoutMs))
   }
 
-  /** The lowered limit, in bytes; null if there is none. */
+  /** The lowest of the lowered limits, in bytes; null if there is none. */
   get limitBytes(): number | null {
-    return this.#lagLimitBytes ?? this.#context.budget.overloadLimitBytes
+    const { overloadLimitBytes } = this.#context.budget
+    if (this.#lagLimitBytes === null) return overloadLimitBytes
+    return Math.min(this.#lagLimitBytes, overloadLimitBytes ?? Number.POSITIVE_INFINITY)
   }
 
   /** Records that a proposal was refused for lack of capacity. `isFull` is false if only this limit refused it. */
@@ -114,7 +116,7 @@ export class OverloadLimit {
     const within = (limitBytes: number | null, usedBytes: number): number =>
       limitBytes === null ? Number.POSITIVE_INFINITY : capacityOf(limitBytes * factor, usedBytes + extraBytes)
     return Math.min(
-      within(budget.overloadLimitBytes, budget.usedBytes(isLeader)),
+      within(isLeader || isFull ? budget.overloadLimitBytes : null, budget.usedBytes(isLeader)),
       within(isLeader ? null : this.#lagLimitBytes, budget.usedBytes(true)),
     )
   }
@@ -187,13 +189,15 @@ export class OverloadLimit {
     const unapplied = { usedBytes: budget.usedBytes(true), doneBytes: appliedBytes }
     if (isLeader) {
       budget.overloadLimitBytes = nextLimit(budget.overloadLimitBytes, { ...unapplied, share: QUEUE_SHARES.leader })
-    } else if (placedBytes > 0 || isFull) {
-      // A follower that has forwarded nothing, as during its replay, has no speed to go by.
+    } else {
       const doneBytes = Math.min(appliedBytes, placedBytes)
       const unplaced = { usedBytes: budget.usedBytes(false), doneBytes, share: QUEUE_SHARES.follower }
-      budget.overloadLimitBytes = nextLimit(budget.overloadLimitBytes, unplaced)
+      // Timeouts prove nothing about this queue, because lost forwards stay in it until they time out.
+      budget.overloadLimitBytes = isFull ? nextLimit(budget.overloadLimitBytes, unplaced) : null
     }
-    const isLagging = !isLeader && exceededTimeoutMs > 0
+    // A follower that is catching up is behind too, but its own callers don't outrun it.
+    const isOutrun = this.#lagLimitBytes !== null || placedBytes > appliedBytes
+    const isLagging = !isLeader && exceededTimeoutMs > 0 && isOutrun
     this.#lagLimitBytes = isLagging ? nextLimit(this.#lagLimitBytes, { ...unapplied, share: QUEUE_SHARES.lag }) : null
     this.limitTimeoutMs = timeoutMs
     // A higher limit may satisfy `writable`.

@@ -162,6 +162,32 @@ describe.each(['a', 'b'])('calls on %s that finish within their timeouts', (id) 
   )
 })
 
+describe("a follower whose calls time out, although its callers don't outrun it", () => {
+  test('no call is refused while the follower catches up', async () => {
+    const cluster = await begin()
+    const { a, b } = cluster.nodes
+    cluster.rewrite = (message, to) => (to === 'b' && message.type === 'appendEntries' ? null : message)
+    await cluster.settled(a!.proposeMany(Array(150).fill(1), { timeoutMs: 60_000 }))
+    cluster.rewrite = (message) => message
+    const counts = await offer(cluster, () => b!.propose(1), 30_000, 500)
+    expect(Object.keys(counts).sort()).toEqual(['RAFT_TIMEOUT', 'ok'])
+  })
+
+  test('no call is refused while forwards are lost', async () => {
+    const cluster = await begin({ applyMs: 1 })
+    const node = cluster.nodes['b']!
+    let forwards = 0
+    cluster.rewrite = (message) => (message.type === 'proposeRequest' && forwards++ % 4 === 0 ? null : message)
+    const outcomes: Promise<string>[] = []
+    for (let step = 0; step < 300; step++) {
+      const count = step % 21 === 0 ? 150 : 1
+      for (let call = 0; call < count; call++) outcomes.push(outcomeOf(node.propose(1)))
+      await cluster.clock.run(100)
+    }
+    expect(new Set(await cluster.settled(Promise.all(outcomes)))).toEqual(new Set(['RAFT_TIMEOUT', 'ok']))
+  })
+})
+
 describe('a forwarded call', () => {
   async function forwardOf(previous: string[], call: (node: RaftNode<number>) => Promise<unknown>) {
     const cluster = await begin({ previous })
