@@ -27,7 +27,8 @@ export const EXCLUSIONS = [
     step: 'Set concurrentSnapshots on a class that streams a copy',
     file: 'test/unit/testing/suites/state-machine-suite.test.ts',
     titles: [
-      'a snapshot holds the state at the time of the call',
+      'Lazy',
+      'LateFirstChunk',
       'a state machine with a single snapshot bug fails the testStateMachine case for that bug',
       'without a test runner, testStateMachine rejects with the name of the failed test case',
     ],
