@@ -32,6 +32,10 @@ interface Progress {
   readonly appliedBytes: number
   readonly appliedCommands: number
   readonly placedBytes: number
+  /** The log's unapplied bytes when the period began, without the calls that no log holds yet. */
+  readonly backlogBytes: number
+  /** Counted in entries, because their sizes differ. */
+  readonly hasBacklogGrown: boolean
 }
 
 /** A queue at the end of a period, and what has left it in that period. */
@@ -128,11 +132,13 @@ export class OverloadLimit {
   #beginPeriod(): void {
     const { clock, settings, isClosed } = this.#runtime
     if (isClosed) return
-    const { log, defaultTimeoutMs } = this.#context
+    const { budget, log, defaultTimeoutMs } = this.#context
     // A period must span a round trip. Otherwise even a short queue would seem too long, and shrink in every period.
     const periodMs = Math.max(defaultTimeoutMs / PERIODS_PER_TIMEOUT, settings.electionTimeoutMs)
     const { appliedBytes, appliedWeight } = log
     const { placedBytes } = this
+    const { unappliedEntries } = budget
+    const backlogBytes = budget.usedBytes(true) - budget.usedBytes(false)
     this.#overload.hasRefused = false
     this.#overload.hasTimedOut = false
     this.#timer = clock.schedule(clock.now() + periodMs, () =>
@@ -141,6 +147,8 @@ export class OverloadLimit {
         appliedBytes: log.appliedBytes - appliedBytes,
         appliedCommands: log.appliedWeight - appliedWeight,
         placedBytes: this.placedBytes - placedBytes,
+        backlogBytes,
+        hasBacklogGrown: budget.unappliedEntries > unappliedEntries,
       }),
     )
   }
@@ -171,7 +179,7 @@ export class OverloadLimit {
   }
 
   /** Sets the limits to what the node finishes in time, at the speed of the last period. */
-  #adjust({ periodMs, appliedBytes, appliedCommands, placedBytes }: Progress): void {
+  #adjust({ periodMs, appliedBytes, appliedCommands, placedBytes, backlogBytes, hasBacklogGrown }: Progress): void {
     const { budget, defaultTimeoutMs } = this.#context
     const { exceededTimeoutMs, hasRefused, isFull } = this.#overload
     const isLeader = this.#runtime.state.role === 'leader'
@@ -195,9 +203,9 @@ export class OverloadLimit {
       // Timeouts prove nothing about this queue, because lost forwards stay in it until they time out.
       budget.overloadLimitBytes = isFull ? nextLimit(budget.overloadLimitBytes, unplaced) : null
     }
-    // A follower that is catching up is behind too, but its own callers don't outrun it.
-    const isOutrun = this.#lagLimitBytes !== null || placedBytes > appliedBytes
-    const isLagging = !isLeader && exceededTimeoutMs > 0 && isOutrun
+    // The backlog must have outlasted a timeout, and still grow. That of a catch-up shrinks, and that of a burst is new.
+    const isFallingBehind = placedBytes > 0 && hasBacklogGrown && backlogBytes > (appliedBytes * timeoutMs) / periodMs
+    const isLagging = !isLeader && exceededTimeoutMs > 0 && (this.#lagLimitBytes !== null || isFallingBehind)
     this.#lagLimitBytes = isLagging ? nextLimit(this.#lagLimitBytes, { ...unapplied, share: QUEUE_SHARES.lag }) : null
     this.limitTimeoutMs = timeoutMs
     // A higher limit may satisfy `writable`.

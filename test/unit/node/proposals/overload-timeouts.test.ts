@@ -89,6 +89,15 @@ describe('a cluster that is offered twice what it can apply', () => {
     },
   )
 
+  test('a slower follower keeps acknowledging calls that share the load with those on the leader', async () => {
+    const cluster = await begin({ applyMsOfB: 150 })
+    const { a, b } = cluster.nodes
+    const call = () => (void outcomeOf(a!.propose(1)), b!.propose(1))
+    await offer(cluster, call, 60_000, 250)
+    // Of the 200 commands that it applies in that time, 120 are the leader's.
+    expect((await offer(cluster, call, 30_000, 250))['ok']).toBeGreaterThanOrEqual(50)
+  })
+
   test('the cluster keeps acknowledging commands that take a second each', async () => {
     const cluster = await begin({ applyMs: 1_000 })
     const call = () => cluster.nodes['a']!.propose(1)
@@ -173,8 +182,8 @@ describe("a follower whose calls time out, although its callers don't outrun it"
     expect(Object.keys(counts).sort()).toEqual(['RAFT_TIMEOUT', 'ok'])
   })
 
-  test('no call is refused while forwards are lost', async () => {
-    const cluster = await begin({ applyMs: 1 })
+  test.each([1, 5])('no call is refused while forwards are lost, at %d ms for each command', async (applyMs) => {
+    const cluster = await begin({ applyMs })
     const node = cluster.nodes['b']!
     let forwards = 0
     cluster.rewrite = (message) => (message.type === 'proposeRequest' && forwards++ % 4 === 0 ? null : message)
