@@ -1,5 +1,6 @@
 // How the node finds the application's own objects in a state machine, which may be combined from parts.
 import { processWide } from '../../base/process-wide.js'
+import type { LogIndex } from '../../core/types.js'
 
 /** The key of a state machine's `Origin`. Registered globally, so that other copies of the library find it. */
 export const ORIGIN: unique symbol = Symbol.for('helios-raft/origin')
@@ -13,6 +14,8 @@ export interface Origin {
   readonly state?: object
   /** The top-level fields of its `initialState`. */
   readonly initialFields?: readonly string[]
+  /** Only for a state machine with `transactions`. */
+  readonly transactions?: TransactionsOrigin
   /** Captures the current state, without that of the parts. Null if the state can't be copied. */
   capture(): Reset | null
   /**
@@ -20,6 +23,19 @@ export interface Origin {
    * @throws what a migration throws
    */
   migrate?(version: number): boolean
+}
+
+/** What the node needs of a state machine with `transactions`. */
+export interface TransactionsOrigin {
+  /** The top-level fields of `state` that the log hasn't set yet. Members may differ in them. */
+  readonly unsetFields: ReadonlySet<string>
+  /** The index of the last batch whose effects didn't fit this state; 0 if there is none. It is part of the record. */
+  readonly skippedAt: LogIndex
+  /**
+   * Returns the replicated values that don't show in `state`, by their names in a snapshot: first the layer's small
+   * record, then the Map of idempotency keys. There are none before the first batch.
+   */
+  records(): readonly (readonly [name: string, value: unknown])[]
 }
 
 /**
