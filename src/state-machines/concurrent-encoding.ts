@@ -10,7 +10,7 @@ import type { Steps } from '../node/application/steps.js'
 import { isBytes, isObject } from '../base/values.js'
 import { guardMap } from './map-guard.js'
 import { SavedRows } from './saved-rows.js'
-import { encodeTable, isBinary, type PathOptions, type Row, rowOf, segmentOfField } from './state-table.js'
+import { encodeTable, isBinary, type Row, rowOf, segmentOfField, type TableOptions } from './state-table.js'
 
 /**
  * Saving more than this in one step is reported. A key, a field's value or an array's element costs 1. The entries of a
@@ -29,7 +29,7 @@ export const MAX_SMALL_COST = 256
 /** How many Maps lose their guard in one step. */
 const UNGUARDS_PER_STEP = 256
 
-interface EncodingOptions extends PathOptions {
+interface EncodingOptions extends TableOptions {
   /**
    * Called if an iterator that a guarded Map has returned is used after the encoding. With it, every Map is guarded, however
    * small. Only for the test harness, because an asynchronous query may do that.
@@ -93,7 +93,8 @@ export class ConcurrentEncoding {
 
   /** Saves the state field by field, so that a report can name the largest. */
   #saveFields(state: object): void {
-    const contents = this.#saveRow(state)?.contents ?? []
+    const ownRow = this.#saveRow(state)
+    const contents = (this.#options.rootRow ?? ownRow)?.contents ?? []
     let totalCost = 0
     let largest = { field: '', cost: 0 }
     for (let at = 0; at < contents.length; at += 2) {

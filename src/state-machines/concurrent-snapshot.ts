@@ -5,7 +5,7 @@ import { unwatchAbort, watchAbort } from '../base/abort-watch.js'
 import { chunksOf } from '../node/application/snapshot-chunks.js'
 import { STEPS_PER_TURN, stepHosts } from '../node/application/steps.js'
 import { ConcurrentEncoding } from './concurrent-encoding.js'
-import type { PathOptions } from './state-table.js'
+import type { TableOptions } from './state-table.js'
 
 /**
  * The node pauses between chunks itself, but not if a wrapper drops the empty ones. These pauses are rarer, so that they
@@ -21,7 +21,7 @@ const STEPS_PER_PAUSE = 3 * STEPS_PER_TURN
 export function concurrentSnapshot(
   state: object,
   start: Uint8Array,
-  pathOptions: PathOptions,
+  options: TableOptions,
   signal: AbortSignal = new AbortController().signal,
 ): AsyncIterable<Uint8Array> {
   const host = stepHosts.get(signal)
@@ -29,7 +29,7 @@ export function concurrentSnapshot(
   const abandon = (reason: unknown): void => encoding.abandon(reason)
   // First, because it throws for anything but an AbortSignal, and no guard may be left then.
   watchAbort(signal, abandon)
-  const encoding = new ConcurrentEncoding(state, (reason) => host?.onOneStep(reason), pathOptions)
+  const encoding = new ConcurrentEncoding(state, (reason) => host?.onOneStep(reason), options)
 
   async function* stream(): AsyncGenerator<Uint8Array, void> {
     try {

@@ -18,6 +18,7 @@ const PASS_CONTEXT =
 
 export class Migrations {
   readonly #state: object
+  readonly #onMigrated: () => void
   /** In the order of their versions. */
   readonly #steps: readonly (readonly [version: number, migration: Migration])[]
   /** The version up to which the state is migrated. */
@@ -25,12 +26,16 @@ export class Migrations {
   /** The error of a migration, which may have changed a part of the state; null if none has failed. */
   #failure: RaftError | null = null
 
-  /** @throws RaftError RAFT_INVALID_OPTION */
-  constructor(state: object, given: unknown, newestVersion: number = FIRST_VERSION) {
+  /**
+   * @param onMigrated - called after each migration
+   * @throws RaftError RAFT_INVALID_OPTION
+   */
+  constructor(state: object, given: unknown, newestVersion: number = FIRST_VERSION, onMigrated: () => void = ignore) {
     if (!isOptions(given) || !isPlainObject(given as object)) {
       refuse(`migrations is ${show(given)}: use an object with a function for each version, such as { 2(state) { … } }`)
     }
     this.#state = state
+    this.#onMigrated = onMigrated
     // An object lists its integer keys in ascending order.
     this.#steps = Object.entries(given as Record<string, Migration>).map(([key, migration]) => {
       checkFunction(`migrations[${key}]`, migration, 'a function, (state) => void')
@@ -79,7 +84,7 @@ export class Migrations {
   #runStep(version: number, migration: Migration): void {
     try {
       const result = migration(this.#state as never)
-      if (!isPromise(result)) return
+      if (!isPromise(result)) return this.#onMigrated()
       result.catch(ignore)
       throw new TypeError('it returned a promise, but must be synchronous')
     } catch (error) {

@@ -58,6 +58,11 @@ export interface PathOptions {
   readonly showsKeys?: boolean
 }
 
+export interface TableOptions extends PathOptions {
+  /** What to store as row 0. @defaultValue the state's own row */
+  readonly rootRow?: Row | undefined
+}
+
 /** Returns the earlier result of `rowOf` for an object that may change between steps. */
 type SavedRowOf = (value: object) => Row | string | undefined
 
@@ -68,7 +73,7 @@ type SavedRowOf = (value: object) => Row | string | undefined
  */
 export function* encodeTable(
   state: object,
-  pathOptions: PathOptions = {},
+  pathOptions: TableOptions = {},
   savedRowOf?: SavedRowOf,
 ): Steps<readonly Uint8Array[]> {
   try {
@@ -83,11 +88,11 @@ export function* encodeTable(
 /** @param positions - where the traversal first reached each object, by row number; only for the second traversal */
 function* encodeRows(
   state: object,
-  pathOptions: PathOptions,
+  pathOptions: TableOptions,
   savedRowOf: SavedRowOf | undefined,
   positions?: (Position | undefined)[],
 ): Steps<readonly Uint8Array[]> {
-  const { name = 'state', showsKeys = false } = pathOptions
+  const { name = 'state', showsKeys = false, rootRow } = pathOptions
   const rows = new MsgpackWriter()
   const rowNumbers = new RowNumbers()
   rowNumbers.of(state)
@@ -121,7 +126,7 @@ function* encodeRows(
   for (let rowNumber = 0; rowNumber < rowNumbers.objects.length; rowNumber++) {
     const value = rowNumbers.objects[rowNumber] as object
     const outer = positions?.[rowNumber]
-    const row = savedRowOf?.(value) ?? rowOf(value, showsKeys)
+    const row = (rowNumber === 0 ? rootRow : undefined) ?? savedRowOf?.(value) ?? rowOf(value, showsKeys)
     if (typeof row === 'string') return fail(outer, row)
     rows.array(1 + row.contents.length)
     rows.int(KINDS.indexOf(row.kind))

@@ -150,6 +150,7 @@ export const node = [
       'node/disk-reserve',
       'node/versions',
       'node/digests',
+      'node/application',
     ],
     types: ['interfaces', 'node/recovery'],
   }),

@@ -28,6 +28,9 @@ interface ChannelLimits {
   readonly burstTicks: number
 }
 
+/** The names of the library's own channels begin with this, and an application's must not. */
+export const LIBRARY_CHANNEL_PREFIX = '\0helios/'
+
 export const CHANNEL_LIMITS: ChannelLimits = {
   messageBytes: 1_000_000,
   names: 1_024,

@@ -45,6 +45,19 @@ export class WriteEncoder {
     return { entryType: 'command', isMany, ...early }
   }
 
+  /** Runs `beforePropose` without proposing. @throws the error with which the state machine refuses the command */
+  check(command: unknown): void {
+    const { stateMachine } = this.#options
+    stateMachine.beforePropose(command, { version: stateMachine.version })
+  }
+
+  /** Encodes a batch of transactions, which a stopping leader still proposes. The node must have been ready. */
+  proposalOfBatch(batch: unknown, { reserve }: Driver): Proposal {
+    const commands = this.#encodeFor([batch], this.#options.stateMachine.version)
+    reserve.admit([batch], commands)
+    return { entryType: 'command', commands, isMany: false }
+  }
+
   /** Encodes a session's commands. A retry needs no disk space, because it is the only way to learn an outcome. */
   readonly encodeForSession = (commands: readonly unknown[], timeoutMs: number, isRetry = false): Uint8Array[] => {
     const encoded = this.#encodeFor(commands, this.#options.stateMachine.version, this.#checkSessionCommand, timeoutMs)

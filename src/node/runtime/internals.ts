@@ -42,6 +42,8 @@ export interface Internals {
   readonly initialConfiguration?: Configuration | undefined
   /** Generates store ids and nonces. @defaultValue 128 random bits */
   readonly makeId?: (() => string) | undefined
+  /** Set by the simulator, whose runs must not depend on real time. */
+  readonly isSimulated?: boolean | undefined
   /** Overrides for individual rules of the node. */
   readonly nodeRules?: Partial<NodeRules> | undefined
   /** Called at each start. Returns the core that runs in place of the real one, and may alter its events and Outputs. */
