@@ -1,0 +1,67 @@
+// Runs the transactions of one batch. Each sees the state as it will be after the earlier ones, while the state itself
+// stays unchanged until the batch is committed.
+import { isPromise } from '../../base/values.js'
+import { encodeError } from '../values/error-text.js'
+import { encodeValue } from '../values/value-text.js'
+import { Scope } from '../views/scope.js'
+import { Shadows } from '../views/shadows.js'
+import { applyTo } from './apply-effects.js'
+import type { ParsedEffects } from './effects-format.js'
+import { type Effects, encodeEffects } from './encode-effects.js'
+
+export type { Effects } from './encode-effects.js'
+
+/** How many visits one transaction may make. */
+export const MAX_VISITS: number = 1_000_000
+/** For the fields of an error. One that needs more wouldn't fit its text. */
+const MAX_ERROR_VISITS = 100_000
+
+/** How a transaction ended. `value` is the text of its result, or of its error. */
+export type RunOutcome =
+  | { readonly kind: 'returned'; readonly value: string; readonly effects: Effects | null }
+  | { readonly kind: 'threw'; readonly value: string }
+  | { readonly kind: 'visitedTooMuch' }
+
+/** A state with the effects that were accepted so far. It is valid only until the state changes. */
+export class Draft {
+  readonly #state: object
+  readonly #shadows = new Shadows()
+
+  constructor(state: object) {
+    this.#state = state
+  }
+
+  /** Runs a transaction on a view. It changes neither the state nor the draft, and never throws. */
+  run(transaction: (state: never, input: never) => unknown, input: unknown): RunOutcome {
+    const scope = new Scope(this.#shadows, MAX_VISITS)
+    try {
+      const result = transaction(scope.viewOf(this.#state, null, null) as never, input as never)
+      if (isPromise(result)) refusePromise(result)
+      if (scope.hasVisitedTooMuch) return { kind: 'visitedTooMuch' }
+      return { kind: 'returned', value: encodeValue(result), effects: encodeEffects(scope, this.#state) }
+    } catch (thrown) {
+      if (scope.hasVisitedTooMuch) return { kind: 'visitedTooMuch' }
+      scope.allowVisits(MAX_ERROR_VISITS)
+      return { kind: 'threw', value: encodeError(thrown) }
+    } finally {
+      scope.end()
+    }
+  }
+
+  /**
+   * Lets later runs see these effects as a follower will decode them, not the objects that the transaction stored.
+   * @throws Error if they don't fit, because the draft or the state has changed since their run
+   */
+  accept({ text, parsed }: Effects): void {
+    if (applyTo(this.#state, parsed ?? (JSON.parse(text) as ParsedEffects), this.#shadows)) return
+    throw new Error("the effects of a transaction don't fit the state that it ran on")
+  }
+}
+
+function refusePromise(promise: Promise<unknown>): never {
+  // It rejects when the function uses its view again, and an unhandled rejection would end the process.
+  promise.catch(() => {})
+  throw new TypeError(
+    'a transaction must be synchronous, but returned a promise: await before the call, and pass the value in its input',
+  )
+}

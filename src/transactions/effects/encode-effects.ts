@@ -1,0 +1,154 @@
+// Turns what a transaction did to its views into the effects of `effects-format.ts`.
+import { equalBytes } from '../../base/values.js'
+import { CellWriter, leafCellOf, type PathFinder, primitiveCellOf, TableWriter } from '../values/cell-writer.js'
+import type { Cell } from '../values/cells.js'
+import type { Handle } from '../views/handle.js'
+import type { KeyedOverlay } from '../views/keyed-overlay.js'
+import type { ListOverlay } from '../views/list-overlay.js'
+import { refuseOperation } from '../views/proxy-traps.js'
+import type { Scope } from '../views/scope.js'
+import { type Leaf, SHAPES } from '../views/tables.js'
+import { checksumOf } from './checksum.js'
+import type { Change, KeyedChange, ListChange, ParsedEffects, SpliceCells, Targets } from './effects-format.js'
+import { isWritable } from './writable.js'
+
+/** The net changes of one transaction. */
+export interface Effects {
+  /** Well-formed JSON. */
+  readonly text: string
+  /** Whether they add a key, an item or an object, or make the replaced strings longer in total. */
+  readonly addsData: boolean
+  /** What `JSON.parse` would return for the text; null if applying that would consume it. */
+  readonly parsed: ParsedEffects | null
+}
+
+/**
+ * Returns null if the transaction changed nothing.
+ * @throws TypeError if it stored a value that can't be stored, or changed a frozen object
+ */
+export function encodeEffects(scope: Scope, state: object): Effects | null {
+  const handles = changedHandlesOf(scope)
+  if (handles.length === 0) return null
+  const encoder = new EffectsEncoder(scope, state)
+  const writer = new CellWriter(encoder)
+  let changes = encoder.changesOf(handles, writer)
+  let rows: Cell[] | null = null
+  if (writer.needsTable) {
+    const table = new TableWriter(encoder)
+    changes = encoder.changesOf(handles, table)
+    rows = table.rows()
+  }
+  if (!isWritable(changes, encoder.targets)) {
+    refuseOperation('change a frozen, sealed or read-only object of the state', 'replace it with a copy')
+  }
+  const parsed: ParsedEffects = [checksumOf(changes, encoder.targets, scope.shadows), encoder.paths, changes]
+  if (rows !== null) parsed.push(rows)
+  const { hasNewObjects } = writer
+  return {
+    text: JSON.stringify(parsed),
+    addsData: hasNewObjects || encoder.addsData,
+    parsed: hasNewObjects ? null : parsed,
+  }
+}
+
+function changedHandlesOf({ overlaid, leaves, shadows }: Scope): Handle[] {
+  const handles: Handle[] = []
+  for (const handle of overlaid) if (handle.overlay?.isChanged) handles.push(handle)
+  if (leaves === null) return handles
+  for (const handle of leaves.values()) {
+    if (isLeafChanged(handle.view as Leaf, shadows.leaf(handle.base))) handles.push(handle)
+  }
+  return handles
+}
+
+function isLeafChanged(copy: Leaf, original: Leaf): boolean {
+  if (!ArrayBuffer.isView(copy)) return !Object.is(copy.getTime(), (original as Date).getTime())
+  if (copy.length !== (original as Uint8Array).length) {
+    refuseOperation('transfer the buffer of bytes in the state', 'transfer a copy of them')
+  }
+  return !equalBytes(copy, original as Uint8Array)
+}
+
+class EffectsEncoder implements PathFinder {
+  readonly paths: Cell[] = []
+  readonly targets: Targets
+  readonly #scope: Scope
+  #hasNewEntries = false
+  /** By how many characters the new values are longer than those that they replace. */
+  #growth = 0
+
+  constructor(scope: Scope, state: object) {
+    this.#scope = scope
+    this.targets = { objects: [state], shapes: [SHAPES.fields] }
+  }
+
+  get addsData(): boolean {
+    return this.#hasNewEntries || this.#growth > 0
+  }
+
+  pathOf(object: object): number {
+    const handle = this.#scope.handleOf(object)
+    return handle === undefined ? -1 : this.#numberOf(handle)
+  }
+
+  changesOf(handles: readonly Handle[], writer: CellWriter): Change[] {
+    const changes: Change[] = []
+    for (const handle of handles) {
+      const path = this.#numberOf(handle)
+      const { overlay, shape } = handle
+      if (overlay === null) changes.push([path, leafCellOf(handle.view as Leaf)])
+      else if (shape === SHAPES.list) changes.push(this.#listChangeOf(path, overlay as ListOverlay, writer))
+      else changes.push(this.#keyedChangeOf(path, overlay as KeyedOverlay, writer))
+    }
+    return changes
+  }
+
+  #keyedChangeOf(path: number, { below, deleted, replaced, added }: KeyedOverlay, writer: CellWriter): KeyedChange {
+    const entries: Cell[] = []
+    const addEntry = (value: unknown, key: unknown): void => {
+      entries.push(primitiveCellOf(key), writer.cellOf(value))
+      this.#growth += lengthOf(value) - lengthOf(below.get(key))
+    }
+    replaced?.forEach(addEntry)
+    added?.forEach((value, key) => {
+      addEntry(value, key)
+      this.#hasNewEntries ||= deleted?.has(key) !== true
+    })
+    return deleted === null ? [path, entries] : [path, entries, Array.from(deleted, primitiveCellOf)]
+  }
+
+  #listChangeOf(path: number, overlay: ListOverlay, writer: CellWriter): ListChange {
+    const { patches, splices } = overlay.changes()
+    const entries: Cell[] = []
+    for (const [index, item] of patches) {
+      entries.push(index, writer.cellOf(item))
+      this.#growth += lengthOf(item) - lengthOf(overlay.below.get(index))
+    }
+    const spliceCells = splices.map(({ start, deleteCount, items }): SpliceCells => {
+      for (const item of items) this.#growth += lengthOf(item)
+      for (let at = start; at < start + deleteCount; at++) this.#growth -= lengthOf(overlay.below.get(at))
+      return [start, deleteCount, ...items.map((item) => writer.cellOf(item))]
+    })
+    this.#hasNewEntries ||= overlay.length > overlay.below.length
+    return [path, entries, spliceCells]
+  }
+
+  /** Returns the number of a handle's path, and adds the path if it is new. Recursion would overflow on a long one. */
+  #numberOf(handle: Handle): number {
+    const missing: Handle[] = []
+    let ancestor = handle
+    for (; ancestor.parent !== null && ancestor.pathNumber === -1; ancestor = ancestor.parent) missing.push(ancestor)
+    let pathNumber = ancestor.parent === null ? 0 : ancestor.pathNumber
+    for (let next = missing.pop(); next !== undefined; next = missing.pop()) {
+      this.paths.push(pathNumber, primitiveCellOf(next.key), next.shape)
+      this.targets.shapes.push(next.shape)
+      pathNumber = this.targets.objects.push(next.base) - 1
+      next.pathNumber = pathNumber
+    }
+    return pathNumber
+  }
+}
+
+function lengthOf(value: unknown): number {
+  return typeof value === 'string' ? value.length : 0
+}

@@ -1,0 +1,73 @@
+// The view of a plain object: a proxy whose target is its handle.
+import { HANDLE, Handle, INSPECT } from './handle.js'
+import { checkDescriptor, descriptorOf, refuseFreezing, refuseNewPrototype, refuseOperation } from './proxy-traps.js'
+
+export function createObjectView(handle: Handle): object {
+  return new Proxy(handle, TRAPS)
+}
+
+// Without this, `console.log` would print the target, and with it the whole state.
+Object.defineProperty(Handle.prototype, INSPECT, {
+  value(this: Handle & { [HANDLE]?: Handle }): object {
+    return { ...(this[HANDLE] ?? this).view }
+  },
+})
+
+const TRAPS: ProxyHandler<Handle> = {
+  get(handle, key) {
+    if (typeof key === 'symbol') return key === HANDLE ? handle : undefined
+    const { scope, base } = handle
+    if (handle.overlay === null && Object.hasOwn(base, key) && !scope.shadows.has(base)) {
+      scope.visit(1)
+      return handle.wrap((base as Record<string, unknown>)[key], key)
+    }
+    const fields = handle.keyed()
+    const value = fields.get(key, handle)
+    if (value !== undefined || fields.has(key)) return value
+    const prototype = Object.getPrototypeOf(base) as object | null
+    return prototype === null ? undefined : Reflect.get(prototype, key, handle.view)
+  },
+
+  set(handle, key, value, receiver) {
+    // The receiver is another object if that inherits from the view.
+    if (receiver !== handle.view) return Reflect.defineProperty(receiver, key, descriptorOf(value))
+    return setField(handle, key, value)
+  },
+
+  defineProperty(handle, key, descriptor) {
+    checkDescriptor(descriptor, handle.keyed().has(key))
+    return setField(handle, key, descriptor.value)
+  },
+
+  deleteProperty(handle, key) {
+    handle.keyed().delete(key)
+    return true
+  },
+
+  has(handle, key) {
+    if (handle.keyed().has(key)) return true
+    const prototype = Object.getPrototypeOf(handle.base) as object | null
+    return prototype !== null && key in prototype
+  },
+
+  ownKeys(handle) {
+    const keys = [...handle.keyed().keys()] as string[]
+    handle.scope.visit(keys.length)
+    return keys
+  },
+
+  getOwnPropertyDescriptor(handle, key) {
+    const fields = handle.keyed()
+    return fields.has(key) ? descriptorOf(fields.get(key, handle)) : undefined
+  },
+
+  getPrototypeOf: (handle) => Object.getPrototypeOf(handle.base),
+  setPrototypeOf: refuseNewPrototype,
+  preventExtensions: refuseFreezing,
+}
+
+function setField(handle: Handle, key: string | symbol, value: unknown): true {
+  if (typeof key === 'symbol') refuseOperation('use a symbol as a key in the state', 'use a string')
+  handle.keyed().set(key, value)
+  return true
+}
