@@ -13,6 +13,8 @@ interface PlainState {
   readonly path: string
   readonly state: object
   readonly initialFields: readonly string[]
+  /** The fields that the log hasn't set, which don't count. */
+  readonly unsetFields: ReadonlySet<string> | undefined
   /** Whether it may have been restored. */
   readonly hasSnapshot: boolean
 }
@@ -22,10 +24,11 @@ export function addedKeyHashesOf({
   path,
   state,
   initialFields,
+  unsetFields,
   hasSnapshot,
 }: PlainState): [key: number, hash: number][] {
   const initialNames = new Set(initialFields)
-  const names = keysOf(state)?.filter((name) => !initialNames.has(name)) ?? []
+  const names = keysOf(state)?.filter((name) => !initialNames.has(name) && unsetFields?.has(name) !== true) ?? []
   if (names.length === 0) return []
   const scope = [hashOfText(path), hashOfNames(initialFields), names.length].reduce(mix)
   const keys = hasSnapshot ? [] : [mix(scope, 0)]

@@ -24,6 +24,7 @@ import {
   type Evaluation,
   hasMajorityAnswered,
   isConclusive,
+  majorityRecordOf,
 } from './divergence-rules.js'
 import { PromotionCheck, type PromotionRuntime } from './promotion-check.js'
 import type { Hashes } from './state-hashes.js'
@@ -311,7 +312,8 @@ export class Comparisons {
   #ballotOf({ answers, earlier }: Comparison): Ballot {
     const members = this.#members
     const current = new Map([...answers].filter(([id]) => members.includes(id)))
-    return { answers: current, members, quorum: this.#runtime.state.quorum, earlier }
+    const { recordKey } = this.#own.summaries
+    return { answers: current, members, quorum: this.#runtime.state.quorum, earlier, recordKey }
   }
 
   #evaluateIfConclusive(comparison: Comparison): void {
@@ -356,7 +358,9 @@ export class Comparisons {
       if (!isLogged) this.#runtime.onDiverged(divergenceOf(dispute))
     }
     this.#promotions.onEvaluated({ index, ballot, evaluation, running: this.#awaited, fields: dispute?.fields })
-    this.#sendVerdicts(comparison, evaluation)
+    // A member that has skipped effects waits for the majority's record, even if no whole state has a majority.
+    const majority = new Map([...evaluation.majority, ...majorityRecordOf(ballot)])
+    this.#sendVerdicts(comparison, { ...evaluation, majority })
   }
 
   /** Whether a comparison began before this leader knew that it must repeat a window. */

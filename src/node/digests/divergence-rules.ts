@@ -3,7 +3,8 @@
 //
 // A member is *starting* until it has agreed with a majority once, and *established* from then on. A starting member has
 // rebuilt its state with a program that may be new, while an established one holds what clients were told. So starting
-// members never outvote an established voter.
+// members never outvote an established voter. They only break a tie between established voters that differ in the record
+// of transactions: a skip shows that one of those is wrong, and a replay of the effects shows which.
 import type { Dispute, DigestVerdict, Standing } from '../../core/digest-messages.js'
 import { hasQuorum, isVoter, type Quorum } from '../../core/quorum.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
@@ -32,6 +33,8 @@ export interface Ballot {
   readonly quorum: Quorum
   /** The latest unresolved dispute of an earlier comparison; null if there is none. */
   readonly earlier: Dispute | null
+  /** The key of the record of transactions, if the state has one. */
+  readonly recordKey?: number | null
 }
 
 export interface Evaluation {
@@ -75,9 +78,12 @@ export function isConclusive(ballot: Ballot, awaited: readonly NodeId[]): boolea
 /** Decides each member's outcome. */
 export function evaluate(ballot: Ballot): Evaluation {
   const { answers, members, quorum, earlier } = ballot
-  const votes = new Votes(ballot)
   const differences = differencesOf(answers)
   const differingKeys = [...differences.keys()]
+  const votes = new Votes(
+    ballot,
+    differingKeys.some((key) => key === ballot.recordKey),
+  )
   const { outvoted, contradicted, isSplit } = votes.count([...differences.values()])
   const uncontested = [...answers.keys()].filter((id) => !outvoted.has(id) && !contradicted.has(id))
   const agreeing = uncontested.filter((id) => answers.get(id)?.standing !== 'partial')
@@ -116,6 +122,14 @@ export function evaluate(ballot: Ballot): Evaluation {
   }
 }
 
+/** Returns the hash of the record of transactions if a majority shares it, whatever else those members differ in. */
+export function majorityRecordOf({ answers, quorum, recordKey = null }: Ballot): Hashes {
+  if (recordKey === null) return new Map()
+  const idsByHash = Map.groupBy(answers.keys(), (id) => answers.get(id)?.hashes.get(recordKey))
+  const [hash] = idsByHash.entries().find(([, ids]) => hasQuorum(quorum, new Set(ids))) ?? []
+  return new Map(hash === undefined ? [] : [[recordKey, hash]])
+}
+
 function outcomesFor(ids: Group, outcome: Outcome): Map<NodeId, Outcome> {
   return new Map(ids.map((id) => [id, outcome]))
 }
@@ -127,9 +141,11 @@ function union(some: Group, others: Group): Group {
 /** Counts the votes of one comparison. */
 class Votes {
   readonly #ballot: Ballot
+  readonly #doRecordsDiffer: boolean
 
-  constructor(ballot: Ballot) {
+  constructor(ballot: Ballot, doRecordsDiffer: boolean) {
     this.#ballot = ballot
+    this.#doRecordsDiffer = doRecordsDiffer
   }
 
   /** @param differences - for each key in which members differ, those members grouped by their hash */
@@ -155,7 +171,7 @@ class Votes {
     // Each field may have another majority, while no whole state has one.
     const remaining = winners.map((group) => group.filter((id) => !outvoted.has(id) && !contradicted.has(id)))
     if ([...outvoted].some((id) => this.isProtected(id))) {
-      isSplit ||= !remaining.every((group) => this.isEstablishedMajority(group))
+      isSplit ||= !remaining.every((group) => this.mayOutvoteProtected(group))
     }
     if (remaining.every((group) => this.isMajority(group))) return { outvoted, contradicted, isSplit }
     return { outvoted: new Set(), contradicted: new Set([...contradicted, ...outvoted]), isSplit }
@@ -165,8 +181,10 @@ class Votes {
     return hasQuorum(this.#ballot.quorum, new Set(ids))
   }
 
-  isEstablishedMajority(ids: Group): boolean {
-    return this.isMajority(ids.filter((id) => this.isEstablished(id)))
+  mayOutvoteProtected(ids: Group): boolean {
+    const established = ids.filter((id) => this.isEstablished(id))
+    if (!this.#doRecordsDiffer) return this.isMajority(established)
+    return this.isMajority(ids) && established.some((id) => isVoter(this.#ballot.quorum, id))
   }
 
   /** Whether only established voters may outvote this member. An objector keeps that right if it restarts. */
@@ -181,7 +199,7 @@ class Votes {
    */
   remainingObjectors(agreeing: Group): Group {
     const { quorum, earlier } = this.#ballot
-    if (earlier === null || this.isEstablishedMajority(agreeing)) return []
+    if (earlier === null || this.mayOutvoteProtected(agreeing)) return []
     const objectors = earlier.objectors.filter((id) => isVoter(quorum, id))
     // Except in a split, the objectors had one state, so any of them that still has it speaks for all.
     const isRepresented = !earlier.isSplit && objectors.some((id) => agreeing.includes(id) && this.isEstablished(id))

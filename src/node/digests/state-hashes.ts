@@ -1,23 +1,33 @@
 // Hashes each top-level field of the states from `createStateMachine` that have no `digest`, and limits the work of one
 // comparison. A hash is sent under a key that is derived from its field's name, so members compare only the fields that
 // both have hashed. Of a field that is too large, each comparison covers the newest records, and the leader asks for
-// one window at a time.
+// one window at a time. The records of `transactions` are hashed too, even beside a `digest`.
 //
 // The work is limited by counts, because a time limit would make a busy machine skip fields. Windows go by position,
 // because choosing records by their keys would mean reading every key each time.
 import { LIBRARY_PART } from '../../base/library-part.js'
 import { ORIGIN, type Subtree } from '../application/machine-tree.js'
 import { sizeOf } from '../application/plain-data.js'
+import { RECORD_NAME } from '../failures/divergence-text.js'
 import { addedKeyHashesOf } from './added-keys.js'
 import { GRAPH_COST_FACTOR, graphHashOf } from './graph-hash.js'
 import { newestHashOf } from './newest-records.js'
 import { fieldOf, hashOfText, isInstance, MAX_COST, mix, StructuralHash } from './structural-hash.js'
+import {
+  isKeysName,
+  KEYS_NAME,
+  recordHashOf,
+  type TransactionalMachine,
+  transactionalMachinesOf,
+} from './transaction-records.js'
 import { type HashWindow, idOfWindow, isCollection, isContainer, WindowHasher } from './window-hash.js'
 
 /** Below this election timeout, the limit shrinks in proportion, or the pause would cause elections. */
 const SHORT_TIMEOUT_MS = 150
 /** The share of the limit that the other fields may take from a window. With more, a pass would take too long. */
 const MAX_WHOLE_SHARE = 0.75
+/** The share of the limit for hashing idempotency keys whole. It comes on top, so that they displace no other field. */
+const KEYS_SHARE = 1 / 8
 /** Maximum number of fields in all parts. With two hashes each, they fit into the smallest TCP frame. */
 export const MAX_FIELDS = 200
 
@@ -92,6 +102,7 @@ export class StateHashes {
   /** Whether the latest hashes lack a field or their window only because another field has used up the limit. */
   isPartial = false
   readonly #tree: Subtree
+  readonly #machines: readonly TransactionalMachine[]
   readonly #onSkipped: (field: string, reason: string) => void
   readonly #hasSnapshot: () => boolean
   /** The fields that aren't hashed whole. */
@@ -106,7 +117,13 @@ export class StateHashes {
   constructor(tree: Subtree, onSkipped: (field: string, reason: string) => void, hasSnapshot = (): boolean => true) {
     this.#hasSnapshot = hasSnapshot
     this.#tree = tree
+    this.#machines = transactionalMachinesOf(tree)
     this.#onSkipped = onSkipped
+  }
+
+  /** The key of the record of transactions; null if there is none. */
+  get recordKey(): number | null {
+    return recordHashOf(this.#machines)?.[0] ?? null
   }
 
   /** Hashes the current state. Called between two applies. */
@@ -145,16 +162,17 @@ export class StateHashes {
     }
     // Skipping the largest field, rather than the last, keeps most fields compared.
     if (totalCost > maxCost) this.#skippedKeys.add(largest.key)
-    this.#addNewest(hashes, fields, { maxCost, keys })
+    const allFields = [...fields, ...this.#addRecords(hashes, MAX_FIELDS - fields.length, { maxCost, keys })]
+    this.#addNewest(hashes, allFields, { maxCost, keys })
     const hasWindows = (key: number): boolean => collectionKeys.has(key) || containerKeys.has(key)
     for (const { key, name } of fields) {
       if (this.#skippedKeys.has(key) && !hasWindows(key)) this.#report(name, LARGE_REASON)
     }
-    const field = fields.find(({ key }) => key === window?.key && hasWindows(key))
+    const field = allFields.find(({ key }) => key === window?.key && hasWindows(key))
     this.isPartial ||= field !== undefined && totalCost > maxCost
     if (window !== undefined && field !== undefined && totalCost < maxCost) {
       this.#addWindow(hashes, field, window, maxCost - totalCost)
-      if (totalCost > MAX_WHOLE_SHARE * maxCost && this.#skippedKeys.has(field.key)) {
+      if (totalCost > MAX_WHOLE_SHARE * maxCost && this.#skippedKeys.has(field.key) && fields.includes(field)) {
         if (collectionKeys.has(largest.key)) this.#skippedKeys.add(largest.key)
         else this.#report(field.name, 'the other fields leave work for only a few of its records at a time')
       }
@@ -175,6 +193,29 @@ export class StateHashes {
       hasher.chargeAgain(GRAPH_COST_FACTOR)
       all.set(graphKeyOf(key), graphHashOf(field) >>> 0)
     } else all.set(key, hash)
+  }
+
+  /** Adds the record of transactions, which no limit applies to, and up to `maxCount` Maps of keys. Returns those. */
+  #addRecords(all: Hashes, maxCount: number, { maxCost, keys }: HashSelection & { maxCost: number }): readonly Field[] {
+    const record = recordHashOf(this.#machines)
+    if (record === null) return []
+    all.set(...record)
+    this.names.set(record[0], RECORD_NAME)
+    const fields = keyFieldsOf(this.#tree, '').slice(0, maxCount)
+    for (const field of fields) {
+      const { key, name, value, state } = field
+      this.names.set(sizeKeyOf(key), name).set(key, name)
+      const size = sizeOf(value)
+      all.set(sizeKeyOf(key), size)
+      if (size > 0) this.containerKeys.add(key)
+      if (this.#skippedKeys.has(key) || keys?.has(key) === false) continue
+      try {
+        this.#addField(all, field, new StructuralHash(state, (KEYS_SHARE * maxCost) / fields.length))
+      } catch {
+        this.#skippedKeys.add(key)
+      }
+    }
+    return fields
   }
 
   /** The hash of a field's newest records takes the place of its whole hash, so a field never has more than two. */
@@ -228,7 +269,7 @@ export class StateHashes {
   }
 
   #report(name: string, reason: string): void {
-    if (this.uncompared.has(name)) return
+    if (this.uncompared.has(name) || isKeysName(name)) return
     this.uncompared.set(name, reason)
     this.#onSkipped(name, reason)
   }
@@ -236,13 +277,15 @@ export class StateHashes {
   /** Appends the fields of a state machine and of its parts to `fields`, and returns that list. */
   #listFields({ given }: Subtree, path: string, fields: Field[]): readonly Field[] {
     for (const [name, part] of usedPartsOf(given)) this.#listFields(part, `${path}${name}/`, fields)
-    const { state, initialFields = [] } = given[ORIGIN] ?? {}
+    const { state, initialFields = [], transactions } = given[ORIGIN] ?? {}
     if (state === undefined || given.digest !== undefined) return fields
-    const added = addedKeyHashesOf({ path, state, initialFields, hasSnapshot: this.#hasSnapshot() })
+    const unsetFields = transactions?.unsetFields
+    const isSet = (name: string): boolean => unsetFields?.has(name) !== true
+    const added = addedKeyHashesOf({ path, state, initialFields, unsetFields, hasSnapshot: this.#hasSnapshot() })
     for (const [key, value] of added.slice(0, MAX_FIELDS - fields.length)) {
       fields.push({ key, name: `${path}…`, value, state })
     }
-    const allNames = this.#firstNames.get(state) ?? Object.keys(state)
+    const allNames = (this.#firstNames.get(state) ?? Object.keys(state)).filter(isSet)
     const names = allNames.slice(0, MAX_FIELDS - fields.length)
     if (names.length < allNames.length && !this.#firstNames.has(state)) {
       this.#firstNames.set(state, names)
@@ -255,6 +298,16 @@ export class StateHashes {
     }
     return fields
   }
+}
+
+/** Lists the Maps of idempotency keys of a state machine and of its parts. */
+function keyFieldsOf({ given }: Subtree, path: string): readonly Field[] {
+  const ofParts = usedPartsOf(given).flatMap(([name, part]) => keyFieldsOf(part, `${path}${name}/`))
+  const { state = {}, transactions } = given[ORIGIN] ?? {}
+  const [, keysRecord] = transactions?.records() ?? []
+  if (keysRecord === undefined) return ofParts
+  const [name, value] = keysRecord
+  return [...ofParts, { key: hashOfText(path + name) >>> 0, name: path + KEYS_NAME, value, state }]
 }
 
 function hasWholeHash(keys: Pick<ReadonlySet<number>, 'has'>, key: number): boolean {

@@ -55,6 +55,11 @@ export class StateSummaries {
     return this.#hashes.newestKeys
   }
 
+  /** The key of the record of transactions; null if there is none. */
+  get recordKey(): number | null {
+    return this.#hashes.recordKey
+  }
+
   /** The fields that this node doesn't hash completely. */
   get uncomparedFields(): readonly UncomparedField[] {
     return [...this.#hashes.uncompared].map(([field, reason]) => ({ field, reason }))

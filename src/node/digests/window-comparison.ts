@@ -10,6 +10,7 @@ import { BoundedMap } from '../../base/bounded-map.js'
 import { type Divergence, groupsOf, type UncomparedField } from './divergence.js'
 import { graphKeyOf, type Hashes, MAX_FIELDS, sizeKeyOf, WINDOW, WINDOW_VALUES } from './state-hashes.js'
 import { hashOfText } from './structural-hash.js'
+import { isKeysName } from './transaction-records.js'
 import { type HashWindow, idOfWindow } from './window-hash.js'
 
 /** The count of a container's first window. The members' answers correct it. */
@@ -126,6 +127,7 @@ export class WindowComparison {
     const differing = byValues.flat().find(({ length }) => length > 1)
     const otherValues = record(this.#valueDifferences, differing ?? byValues.at(-1)?.[0] ?? [])
     if (otherValues !== null) this.#onDiverged(otherValues)
+    if (isKeysName(names.get(key) ?? '')) return
     // Different sizes are reported as a divergence anyway.
     const hasOtherSize = groupBy(sizeKeyOf(key)).length > 1 || byValues[0]?.some(({ length }) => length > 1) === true
     const otherKeys = hasOtherSize || !isUnanimous ? null : record(this.#keyDifferences, groupBy(WINDOW.keys))

@@ -11,7 +11,13 @@ import { successorOf } from '../../core/storage-stall.js'
 import type { SuccessorContext } from '../../core/successor.js'
 import { oneLine } from '../../base/values.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from './large-message-text.js'
-import { DIVERGENCE_ADVICE, DIVERGENCE_GUIDE, divergenceText, isReplayDifference } from '../failures/divergence-text.js'
+import {
+  DIVERGENCE_ADVICE,
+  DIVERGENCE_GUIDE,
+  divergenceText,
+  isReplayDifference,
+  skipText,
+} from '../failures/divergence-text.js'
 import { spaceText } from '../free-space/space-status.js'
 import { standstillText } from './rollback-text.js'
 import { explainSnapshot } from './snapshot-explanation.js'
@@ -143,7 +149,10 @@ function explainLostEntries(state: CoreView, facts: StatusFacts): string | null 
 
 /** Explains what the comparison of states means for a node that has caught up; null if nothing. */
 function explainComparison(state: CoreView, { digests, options }: StatusFacts): string | null {
-  const { phase, divergence, outvotedAt } = digests
+  const { phase, divergence, outvotedAt, unconfirmedSkip = null } = digests
+  if (unconfirmedSkip !== null) {
+    return `${skipText(unconfirmedSkip)}. This node waits until a comparison shows that a majority of the voters has skipped them too.`
+  }
   if (phase !== 'serving') {
     return "This node has caught up, and waits until its state has been compared with the others'."
   }

@@ -6,6 +6,7 @@ import type { LogIndex, Member, NodeId } from '../../core/types.js'
 import type { UncomparedVoter } from '../digests/comparison-schedule.js'
 import type { Phase } from '../digests/divergence-rules.js'
 import type { Divergence, UncomparedField } from '../digests/divergence.js'
+import type { Skip } from '../failures/divergence-text.js'
 import type { FixedOptions } from '../options/options.js'
 import type { DelayFigures } from '../platform/delays.js'
 import { failureTolerance, weakerHalf } from './failure-tolerance.js'
@@ -25,6 +26,7 @@ export interface StatusFacts extends PeerStatusFacts {
     readonly outvotedAt: LogIndex
     readonly phase: Phase
     readonly refusal: string | null
+    readonly unconfirmedSkip?: Skip | null
     readonly uncomparedFields?: readonly UncomparedField[]
     readonly uncomparedVoters?: readonly UncomparedVoter[]
   }
