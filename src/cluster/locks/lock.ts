@@ -27,8 +27,12 @@ const MAX_WARNED = 256
  */
 const SELF_DEADLOCK_HINT =
   "If the task that has the lock awaits this call, it waits for itself: a lock can't be taken twice"
-/** The heap that a waiting call takes in its own process, as measured. */
-const WAITER_BYTES = 4_500
+/** The heap that a waiting call takes in its own process at the peak of a burst, as measured. */
+const WAITER_BYTES = 5_300
+/** The part of the allowance that is left for the refused calls of a burst, which hold about 300 bytes each. */
+const REFUSED_BYTES = 8 * 1024 * 1024
+/** The waiting calls that fit into the smallest allowance. Even a tiny heap must serve ordinary calls. */
+const MIN_WAITERS = 3_000
 
 type Task<T> = (held: Grant) => Promise<T> | T
 
@@ -37,7 +41,7 @@ export class ClusterLocks {
   readonly engine: Engine
   readonly tickets: Tickets
   /** The replicated limit counts only a waiter's ticket, which is a tenth of what the call takes in its own process. */
-  readonly maxWaiters: number = Math.floor(heapAllowanceBytes() / WAITER_BYTES)
+  readonly maxWaiters: number = Math.max(MIN_WAITERS, Math.floor((heapAllowanceBytes() - REFUSED_BYTES) / WAITER_BYTES))
   waiterCount = 0
   #refusal: Promise<never> | null = null
   readonly #warned = new BoundedMap<string, true>(MAX_WARNED)

@@ -21,3 +21,10 @@ it.each([
     expect((await running).stdout.trim()).toBe(outcomes)
   },
 )
+
+// V8 aborts only some of the runs whose live objects near four fifths of the heap, so passing once proves no margin.
+it('the waiting calls of a burst leave a third of a 64 MiB heap free', { timeout: 120_000 }, async () => {
+  const running = promisify(execFile)(process.execPath, ['--max-old-space-size=64', '--expose-gc', PROGRAM, '30000'])
+  onTestFinished(() => void running.child.kill())
+  expect(Number((await running).stdout) / 2 ** 20).toBeLessThan((64 * 2) / 3)
+})
