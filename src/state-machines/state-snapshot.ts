@@ -74,7 +74,10 @@ function takeRecords(root: Map<unknown, unknown>): readonly unknown[] {
  * Adds the fields that were added to `initialState` after the snapshot was written. They are ordered as in `initial`,
  * to match a node that replays the log, because a digest or a loop over the state can observe the order.
  */
-export function withNewFields({ fields, values }: DecodedState, initial: DecodedState['values']): DecodedState['values'] {
+export function withNewFields(
+  { fields, values }: DecodedState,
+  initial: DecodedState['values'],
+): DecodedState['values'] {
   const notDeleted = [...initial].filter(([key]) => values.has(key) || !fields.includes(key))
   return new Map([...notDeleted, ...values])
 }

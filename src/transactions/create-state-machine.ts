@@ -43,12 +43,14 @@ const OPTIONS = [
  * await desk.start()
  * console.log(await tickets.through(desk).issue('ann')) // 1
  */
-export function createStateMachine<
-  State extends object,
-  Table extends Transactions<NoInfer<State>>,
-  Command = never,
-  Result = unknown,
->(
+export function createStateMachine<State extends object, Table extends Transactions<NoInfer<State>>>(
+  options: TransactionStateMachineOptions<State, Table> & { readonly apply?: undefined },
+): TransactionStateMachine<State, Table>
+/**
+ * Creates a state machine with both `apply` and transactions, for a cluster that is moving to them. It needs `since`.
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
+export function createStateMachine<State extends object, Table extends Transactions<NoInfer<State>>, Command, Result>(
   options: TransactionStateMachineOptions<State, Table, Command, Result>,
 ): TransactionStateMachine<State, Table, Command, Result>
 /**

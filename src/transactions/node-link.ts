@@ -119,7 +119,8 @@ export class NodeLink implements TransactionLayer {
 
   /** A batch that the codec changes would stop every member, or silently lose its calls. */
   #checkCodec(): void {
-    const advice = 'remove the option codec, or use one that carries any plain object, such as msgpackCodec or jsonCodec'
+    const advice =
+      'remove the option codec, or use one that carries any plain object, such as msgpackCodec or jsonCodec'
     let decoded: Record<string, unknown> | null | undefined
     try {
       decoded = this.#node.roundTrip(SAMPLE_BATCH) as typeof decoded

@@ -26,7 +26,9 @@ export function checkTransactionOptions(options: AnyOptions): void {
   } else {
     checkFunction('apply', apply, 'a function, (state, command) => result')
     if (since === undefined) {
-      refuse(`\`transactions\` beside \`apply\` need \`since\`: raise \`version\` by one, and give \`since\` that number`)
+      refuse(
+        `\`transactions\` beside \`apply\` need \`since\`: raise \`version\` by one, and give \`since\` that number`,
+      )
     }
   }
   if (since === undefined) return

@@ -67,7 +67,9 @@ function find({ given }: Subtree, steps: readonly Step[]): readonly Found[] {
     return [{ origin: transactions as AttachableOrigin, steps }]
   }
   const adopts = parts.values().some(({ isAdopted }) => isAdopted === true)
-  return [...parts].flatMap(([name, part]) => find(part, [...steps, { name, isAdopted: part.isAdopted === true, adopts }]))
+  return [...parts].flatMap(([name, part]) =>
+    find(part, [...steps, { name, isAdopted: part.isAdopted === true, adopts }]),
+  )
 }
 
 function hostOf(node: object, options: RunningOptions, owner: HostOwner, steps: readonly Step[]): TransactionHost {

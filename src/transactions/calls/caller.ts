@@ -100,7 +100,9 @@ export class Caller implements OutcomeListener, CallOwner {
         : (['RAFT_DIVERGED', "this node skipped effects that don't fit its state, which may include"] as const)
     for (const call of this.#pending.values()) {
       if (call.term === 0) continue
-      call.fail(new RaftError(code, `${what} the outcome of ${call.transaction}: ${call.advice}`, { outcome: 'unknown' }))
+      call.fail(
+        new RaftError(code, `${what} the outcome of ${call.transaction}: ${call.advice}`, { outcome: 'unknown' }),
+      )
     }
   }
 

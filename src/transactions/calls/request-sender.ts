@@ -66,7 +66,7 @@ export class RequestSender {
   #postAll(leaderId: NodeId, term: Term, first: number, calls: readonly Call[]): void {
     const maxLength = Math.min(MESSAGE_LENGTH, maxCallBytes(this.#node) / MAX_BYTES_PER_CHARACTER)
     let previous = first
-    for (let start = 0; start < calls.length; ) {
+    for (let start = 0; start < calls.length;) {
       let end = start + 1
       let length = lengthOf(calls[start] as Call)
       for (; end < calls.length; end++) {
@@ -81,7 +81,14 @@ export class RequestSender {
   }
 
   #post(leaderId: NodeId, term: Term, previous: number, requests: readonly Call[]): void {
-    const message = { type: 'requests', term, caller: this.#caller.id, previous, oldest: this.#oldest, requests } as const
+    const message = {
+      type: 'requests',
+      term,
+      caller: this.#caller.id,
+      previous,
+      oldest: this.#oldest,
+      requests,
+    } as const
     try {
       this.#host.channels.send(this.#channel, encodeRequests(message, this.#node.clock.now()), leaderId)
     } catch (error) {

@@ -73,7 +73,8 @@ export class Executor implements LocalLeader {
 
   addRemote(from: NodeId, message: Requests): void {
     this.begin()
-    for (const request of this.#remote.take(from, message)) this.#enqueue(queuedRequestOf(request, message.caller, from))
+    for (const request of this.#remote.take(from, message))
+      this.#enqueue(queuedRequestOf(request, message.caller, from))
   }
 
   /** Proposes the next batch, if one is due. */
@@ -92,7 +93,8 @@ export class Executor implements LocalLeader {
 
   #enqueue(queued: QueuedRequest): QueuedRequest {
     const { length } = queued.request.input
-    if (this.#queue.size >= MAX_CALLS || this.#queuedLength + length > MAX_INPUT_LENGTH) this.#refuse(queued, QUEUE_FULL)
+    if (this.#queue.size >= MAX_CALLS || this.#queuedLength + length > MAX_INPUT_LENGTH)
+      this.#refuse(queued, QUEUE_FULL)
     else {
       this.#queuedLength += length
       this.#queue.push(queued)

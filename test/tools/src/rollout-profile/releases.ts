@@ -2,7 +2,7 @@
 // chain, so a difference is permanent, and it records where it began, so that the checker can tell from any state,
 // result or snapshot whether the changed rule has touched it.
 import type { LogIndex } from '../../../../dist/core/types.js'
-import { createStateMachine, type PlainStateMachine } from '../../../../dist/state-machines/create-state-machine.js'
+import { createStateMachine, type PlainStateMachine } from '../../../../dist/index.js'
 
 /** `changed` applies an affected command differently, and `broken` throws. */
 export type Release = 'original' | 'changed' | 'broken'
