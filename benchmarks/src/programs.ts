@@ -20,6 +20,8 @@ import type { BenchmarkName, OptionsOf } from './scenarios/options.js'
 import { plainClusterBenchmark } from './scenarios/plain-cluster.js'
 import { plainPausesBenchmark } from './scenarios/plain-pauses.js'
 import { plainServiceBenchmark } from './scenarios/plain-service.js'
+import { transactionsBenchmark } from './scenarios/transactions.js'
+import { transactionsMemoryBenchmark } from './scenarios/transactions-memory.js'
 import { plainStateBenchmark } from './scenarios/plain-state.js'
 import { proposeBenchmark } from './scenarios/propose.js'
 import { protectionBenchmark } from './scenarios/protection.js'
@@ -74,6 +76,8 @@ const PROGRAMS: Programs = {
   'plain-state': plainStateBenchmark,
   'plain-pauses': plainPausesBenchmark,
   'plain-service': plainServiceBenchmark,
+  transactions: transactionsBenchmark,
+  'transactions-memory': transactionsMemoryBenchmark,
   'map-reads': mapReadsBenchmark,
   'map-writes': mapWritesBenchmark,
   'request-contexts': requestContextsBenchmark,

@@ -243,6 +243,14 @@ export const BENCHMARKS = {
       serviceRows: someOf(SERVICE_ROWS),
     },
   },
+  transactions: {
+    description: 'the rate of a transaction, compared with the same command through apply',
+    defaults: { ...COMMON, rounds: 9, seconds: 0.8, warmUpSeconds: 10, store: BEST_STORE },
+  },
+  'transactions-memory': {
+    description: 'memory and pauses of transactions, with many records and a full table of idempotency keys',
+    defaults: { ...COMMON, seconds: 10, store: BEST_STORE, keys: 1_000_000 },
+  },
   'map-reads': {
     description: 'read time and memory of a replicated map, compared with a plain Map',
     defaults: { ...COMMON, rounds: 15, keys: 100_000 },

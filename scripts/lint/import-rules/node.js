@@ -9,7 +9,7 @@ function folder(name, { values = [], types = [], packages = [] }) {
 
 export const node = [
   folder('platform', { types: ['interfaces'], packages: ['eventemitter3'] }),
-  folder('application', { types: ['interfaces'] }),
+  folder('application', { types: ['core', 'interfaces'] }),
   folder('rules', { values: ['core'] }),
   folder('failures', { values: ['core'] }),
   folder('options', {
