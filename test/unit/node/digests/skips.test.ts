@@ -1,5 +1,5 @@
 // What a member does after it has skipped effects that didn't fit its state.
-import * as raft from 'helios-raft'
+import type * as raft from 'helios-raft'
 import { describe, expect, it, vi } from 'vitest'
 import { Cluster, DIVERGED, IDS, TIMEOUT_MS } from './bank-cluster.js'
 import { depositOn, type EffectsBank, effectsBank } from './effects-bank.js'

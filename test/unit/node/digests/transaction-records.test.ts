@@ -14,7 +14,7 @@ const fieldsOf = (length: number, prefix: string) =>
 
 function bankAfter(effects: Omit<Effects, 'revision'>, options?: Parameters<typeof effectsBank>[0]) {
   const bank = effectsBank(options)
-  bank.apply({ revision: 0, ...effects }, { index: 1 } as never)
+  void bank.apply({ revision: 0, ...effects }, { index: 1 } as never)
   return bank
 }
 
