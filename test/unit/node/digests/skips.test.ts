@@ -1,6 +1,7 @@
 // What a member does after it has skipped effects that didn't fit its state.
 import type * as raft from 'helios-raft'
 import { describe, expect, it, vi } from 'vitest'
+import { layerAccess } from '../../../../src/node/layer-access.js'
 import { Cluster, DIVERGED, IDS, TIMEOUT_MS } from './bank-cluster.js'
 import { depositOn, type EffectsBank, effectsBank } from './effects-bank.js'
 
@@ -80,6 +81,22 @@ describe('a member that has skipped', () => {
     const { record } = (cluster.states['b'] as unknown as EffectsBank['state']).layer
     record.skippedAt = 5
     await expect(cluster.read('b')).rejects.toMatchObject(DIVERGED)
+  })
+
+  it.each(['entry', 'snapshot'])('answers no waiting read from the state after the %s', async (source) => {
+    const cluster = await new SkippingCluster().open()
+    cluster.rewrite = (message, to) => (to === 'b' && message.type === 'appendEntries' ? null : message)
+    await cluster.skipEverywhere()
+    const outcome = cluster.read('b').catch((error: unknown) => error)
+    await cluster.clock.run(TIMEOUT_MS / 10)
+    if (source === 'snapshot') {
+      const { lastIncludedIndex } = await cluster.settled(cluster.leader.takeSnapshot())
+      const call = { timeoutMs: TIMEOUT_MS, signal: undefined }
+      await cluster.settled(layerAccess.get(cluster.leader)!.compactLog(lastIncludedIndex, call))
+    }
+    cluster.rewrite = withoutVerdicts
+    expect(await cluster.settled(outcome)).toMatchObject(DIVERGED)
+    expect(cluster.nodes['b']!.status().snapshotIndex > 0).toBe(source === 'snapshot')
   })
 
   it('stops at once if it is a damaged follower, and recovers by a restart', async () => {
