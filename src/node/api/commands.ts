@@ -57,6 +57,32 @@ export interface Commands<Command, Result> {
   read<T>(query: () => T, options?: ReadOptions): Promise<ReadResult<Awaited<T>>>
 
   /**
+   * Yields the value of `query`, and then each different one. The first is linearizable, and later ones come from this node's state. A
+   * slow reader gets the latest value, and skips those in between. Works on any node. Each iteration over the result is a new watch.
+   *
+   * While the reader waits, the query runs again after each batch of applied entries, so keep it small. Values are compared deeply,
+   * including the order of keys. A class instance can't be copied or compared, so a value that holds one is yielded after every batch.
+   *
+   * A watch outlasts an election. It throws RAFT_STALE once its reader has waited for ten election timeouts in which the node didn't
+   * follow a leader. Up to 16,384 readers may wait on a node.
+   * @param query - as for `read`. A promise that it returns must settle within 5 s, or ten election timeouts if that is longer. The first
+   *   value has the same deadline
+   * @param options - aborting `signal` ends the loop without an error, like `break`
+   * @returns deep copies of the plain data that `query` returned
+   * @throws RaftError RAFT_STALE, RAFT_NO_LEADER (only for the first value), RAFT_TIMEOUT, RAFT_OVERLOADED, RAFT_STOPPED, RAFT_NOT_MEMBER,
+   *   RAFT_DIVERGED, RAFT_INVALID_OPTION; also what `query` throws. Each ends the watch
+   * @example
+   * const totals = []
+   * for await (const total of node.watch(() => counter.total)) {
+   *   totals.push(total)
+   *   if (total >= 10) break
+   *   await node.propose(5)
+   * }
+   * console.log(totals) // [ 0, 5, 10 ]
+   */
+  watch<T>(query: () => T, options?: { signal?: AbortSignal | undefined }): AsyncIterable<Awaited<T>>
+
+  /**
    * Opens a session, in which a retried command never runs twice. If a session with the given `id` is already open, you get that session,
    * regardless of which client or node opened it. A session expires after it has been unused for `ttlMs`.
    *

@@ -7,6 +7,14 @@ const CALLS: readonly [string, (node: TestNode) => Promise<unknown>][] = [
   ['proposeMany', (node) => node.proposeMany([bytes(1), bytes(2)])],
   ['a linearizable read', (node) => node.read(() => 1)],
   ['a local read', (node) => node.read(() => 1, { consistency: 'local' })],
+  [
+    'watch',
+    (node) =>
+      node
+        .watch(() => 1)
+        [Symbol.asyncIterator]()
+        .next(),
+  ],
   ['ready', (node) => node.ready()],
   ['waitFor', (node) => node.waitFor(() => false)],
   ['addMember', (node) => node.addMember({ id: 'd', address: 'd:1' })],
