@@ -25,15 +25,17 @@ interface KeyedWriter {
  * @param parsed - the result of `JSON.parse` for the text of the effects. Its parts become parts of the state.
  */
 export function applyEffects(state: object, parsed: unknown): boolean {
-  return applyTo(state, parsed as ParsedEffects, null)
+  const effects = parsed as ParsedEffects
+  const { 0: checksum, 1: paths, 2: changes } = effects
+  const targets = resolvePaths(state, paths)
+  if (targets === null || checksumOf(changes, targets, NO_SHADOWS) !== checksum) return false
+  if (!isWritable(changes, targets)) return false
+  writeChanges(effects, targets, null)
+  return true
 }
 
-/** Like `applyEffects`, but if there are shadows, it reads through them, and changes only them. */
-export function applyTo(state: object, effects: ParsedEffects, shadows: Shadows | null): boolean {
-  const { 0: checksum, 1: paths, 2: changes, 3: rows } = effects
-  const targets = resolvePaths(state, paths, shadows)
-  if (targets === null || checksumOf(changes, targets, shadows ?? NO_SHADOWS) !== checksum) return false
-  if (shadows === null && !isWritable(changes, targets)) return false
+/** Makes the changes without a check: in the shadows if there are any, and otherwise in the objects themselves. */
+export function writeChanges({ 2: changes, 3: rows }: ParsedEffects, targets: Targets, shadows: Shadows | null): void {
   const reader = new CellReader(rows, targets.objects)
   for (const change of changes) {
     const object = targets.objects[change[0]] as object
@@ -42,16 +44,15 @@ export function applyTo(state: object, effects: ParsedEffects, shadows: Shadows 
     else if (shape === SHAPES.date || shape === SHAPES.bytes) changeLeaf(shadows?.editLeaf(object) ?? object, change)
     else changeKeyed(shadows?.editKeyed(object, shape) ?? writerOf(object, shape), change as KeyedChange, reader)
   }
-  return true
 }
 
 /** Returns null if a path leads nowhere, or to an object of another shape. */
-function resolvePaths(state: object, paths: readonly Cell[], shadows: Shadows | null): Targets | null {
+function resolvePaths(state: object, paths: readonly Cell[]): Targets | null {
   const objects = [state]
   const shapes: Shape[] = [SHAPES.fields]
   for (let at = 0; at < paths.length; at += 3) {
     const parent = paths[at] as number
-    const child = childOf(objects[parent] as object, shapes[parent] as Shape, readPrimitive(paths[at + 1]), shadows)
+    const child = childOf(objects[parent] as object, shapes[parent] as Shape, readPrimitive(paths[at + 1]))
     const shape = paths[at + 2] as Shape
     if (!isObject(child) || shapeOf(child) !== shape) return null
     objects.push(child)
@@ -60,11 +61,10 @@ function resolvePaths(state: object, paths: readonly Cell[], shadows: Shadows | 
   return { objects, shapes }
 }
 
-function childOf(parent: object, shape: Shape, key: unknown, shadows: Shadows | null): unknown {
+function childOf(parent: object, shape: Shape, key: unknown): unknown {
   // The Map's own `get` lets a concurrent snapshot save the record before it changes.
-  if (shadows === null && shape === SHAPES.map) return (parent as Map<unknown, unknown>).get(key)
-  const source = shadows ?? NO_SHADOWS
-  return shape === SHAPES.list ? source.list(parent).get(key as number) : source.keyed(parent, shape).get(key)
+  if (shape === SHAPES.map) return (parent as Map<unknown, unknown>).get(key)
+  return Object.hasOwn(parent, key as string) ? (parent as Record<string, unknown>)[key as string] : undefined
 }
 
 function changeKeyed(writer: KeyedWriter, { 1: entries, 2: deletedKeys }: KeyedChange, reader: CellReader): void {

@@ -87,9 +87,10 @@ class Checksum {
     // A plain object's size is left out, because it would take a second list of its keys.
     if (shape !== SHAPES.fields) hash.addWord(table.size)
     if (queue.length > MAX_NESTED_VALUES) return
-    for (const key of table.keys()) {
-      hash.addPrimitive(key)
-      if (queue.push(table.get(key)) > MAX_NESTED_VALUES) return
+    const cursor = table.cursor()
+    while (queue.length <= MAX_NESTED_VALUES && cursor.advance()) {
+      hash.addPrimitive(cursor.key)
+      queue.push(cursor.value)
     }
   }
 }

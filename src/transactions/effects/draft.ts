@@ -5,7 +5,7 @@ import { encodeError } from '../values/error-text.js'
 import { encodeValue } from '../values/value-text.js'
 import { Scope } from '../views/scope.js'
 import { Shadows } from '../views/shadows.js'
-import { applyTo } from './apply-effects.js'
+import { writeChanges } from './apply-effects.js'
 import type { ParsedEffects } from './effects-format.js'
 import { type Effects, encodeEffects } from './encode-effects.js'
 
@@ -26,6 +26,8 @@ export type RunOutcome =
 export class Draft {
   readonly #state: object
   readonly #shadows = new Shadows()
+  /** The effects of the latest run, until they are accepted. */
+  #latestEffects: Effects | null = null
 
   constructor(state: object) {
     this.#state = state
@@ -38,7 +40,9 @@ export class Draft {
       const result = transaction(scope.viewOf(this.#state, null, null) as never, input as never)
       if (isPromise(result)) refusePromise(result)
       if (scope.hasVisitedTooMuch) return { kind: 'visitedTooMuch' }
-      return { kind: 'returned', value: encodeValue(result), effects: encodeEffects(scope, this.#state) }
+      const value = encodeValue(result)
+      this.#latestEffects = encodeEffects(scope, this.#state)
+      return { kind: 'returned', value, effects: this.#latestEffects }
     } catch (thrown) {
       if (scope.hasVisitedTooMuch) return { kind: 'visitedTooMuch' }
       scope.allowVisits(MAX_ERROR_VISITS)
@@ -50,11 +54,12 @@ export class Draft {
 
   /**
    * Lets later runs see these effects as a follower will decode them, not the objects that the transaction stored.
-   * @throws Error if they don't fit, because the draft or the state has changed since their run
+   * @throws Error unless they are those of this draft's latest run, because others may no longer fit
    */
-  accept({ text, parsed }: Effects): void {
-    if (applyTo(this.#state, parsed ?? (JSON.parse(text) as ParsedEffects), this.#shadows)) return
-    throw new Error("the effects of a transaction don't fit the state that it ran on")
+  accept(effects: Effects): void {
+    if (effects !== this.#latestEffects) throw new Error("a draft accepts only its latest run's effects, and only once")
+    this.#latestEffects = null
+    writeChanges(effects.parsed ?? (JSON.parse(effects.text) as ParsedEffects), effects.targets, this.#shadows)
   }
 }
 

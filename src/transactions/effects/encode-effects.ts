@@ -20,6 +20,8 @@ export interface Effects {
   readonly addsData: boolean
   /** What `JSON.parse` would return for the text; null if applying that would consume it. */
   readonly parsed: ParsedEffects | null
+  /** The objects that the paths led to during the transaction. */
+  readonly targets: Targets
 }
 
 /**
@@ -48,6 +50,7 @@ export function encodeEffects(scope: Scope, state: object): Effects | null {
     text: JSON.stringify(parsed),
     addsData: hasNewObjects || encoder.addsData,
     parsed: hasNewObjects ? null : parsed,
+    targets: encoder.targets,
   }
 }
 
@@ -105,15 +108,17 @@ class EffectsEncoder implements PathFinder {
 
   #keyedChangeOf(path: number, { below, deleted, replaced, added }: KeyedOverlay, writer: CellWriter): KeyedChange {
     const entries: Cell[] = []
-    const addEntry = (value: unknown, key: unknown): void => {
+    for (const [key, value] of replaced ?? []) {
       entries.push(primitiveCellOf(key), writer.cellOf(value))
-      this.#growth += lengthOf(value) - lengthOf(below.get(key))
+      if (typeof value === 'string') this.#growth += value.length - lengthOf(below.get(key))
     }
-    replaced?.forEach(addEntry)
-    added?.forEach((value, key) => {
-      addEntry(value, key)
-      this.#hasNewEntries ||= deleted?.has(key) !== true
-    })
+    if (added !== null) {
+      for (const [key, value] of added) {
+        entries.push(primitiveCellOf(key), writer.cellOf(value))
+        this.#hasNewEntries ||= deleted?.has(key) !== true
+        if (typeof value === 'string') this.#growth += value.length - lengthOf(below.get(key))
+      }
+    }
     return deleted === null ? [path, entries] : [path, entries, Array.from(deleted, primitiveCellOf)]
   }
 

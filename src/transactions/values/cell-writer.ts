@@ -1,7 +1,7 @@
 // Converts values to the cells of `cells.ts`. The cells share no object with the values.
 import { contentsOf } from '../../state-machines/state-table.js'
 import { type Cell, type FieldCells, TAGS } from './cells.js'
-import { checkKey, refuseValue, storableKindOf } from './storable.js'
+import { checkKey, refuseValue, SHALLOW_COPY, storableKindOf } from './storable.js'
 
 /** Objects that are nested more deeply are written as a table, so that no reader's stack can overflow. */
 export const MAX_DEPTH = 64
@@ -46,7 +46,8 @@ export class CellWriter {
     return cell
   }
 
-  protected contentsCellOf(object: object): Cell {
+  protected contentsCellOf(original: object): Cell {
+    const object = (original as { [SHALLOW_COPY]?: object })[SHALLOW_COPY] ?? original
     const kind = storableKindOf(object)
     if (kind === 'Object') return this.#fieldCellsOf(object)
     if (kind === 'NullPrototype') return [TAGS.NullPrototype, this.#fieldCellsOf(object)]

@@ -11,6 +11,9 @@ export type StorableKind = Exclude<Kind, 'KeyedArray'>
 /** Stands for a missing item of an array. */
 export const HOLE: unique symbol = Symbol('hole')
 
+/** For this key, a proxy of the state returns a shallow copy. Reading it through its traps takes ten times as long. */
+export const SHALLOW_COPY: unique symbol = Symbol('shallow copy')
+
 const USE_PLAIN_DATA = 'use only primitives, plain objects, arrays, Map, Set, Date, Uint8Array and Buffer'
 
 /**

@@ -3,6 +3,7 @@
 import { HOLE } from '../values/storable.js'
 import { HANDLE, type Handle } from './handle.js'
 import type { Splice } from './list-overlay.js'
+import { SHAPES } from './tables.js'
 
 type Method = (handle: Handle, args: unknown[]) => unknown
 type BuiltIn = (this: unknown, ...args: unknown[]) => unknown
@@ -24,12 +25,42 @@ const METHODS: Record<string, Method> = {
 
   shift: (handle) => splice(handle, [0, 1])[0],
   splice,
+  values: (handle) => new ItemIterator(handle),
+}
+
+/** Called with each item, its index, and what the caller's function returned for it. Returns true to end the loop. */
+type OnResult = (item: unknown, index: number, result: unknown) => boolean
+
+/** These take a function as their first argument. */
+const LOOPS: Record<string, Method> = {
+  forEach: (handle, args) => void loop(handle, args, () => false),
+  some: (handle, args) => loop(handle, args, (_item, _index, result) => Boolean(result)),
+  every: (handle, args) => !loop(handle, args, (_item, _index, result) => !result),
+
+  filter(handle, args) {
+    const kept: unknown[] = []
+    loop(handle, args, (item, _index, result) => {
+      if (result) kept.push(item)
+      return false
+    })
+    return kept
+  },
+
+  map(handle, args) {
+    const results = new Array<unknown>(handle.list(0).length)
+    loop(handle, args, (_item, index, result) => {
+      results[index] = result
+      return false
+    })
+    return results
+  },
 }
 
 /** The replacements, by name. */
-export const ARRAY_METHODS: ReadonlyMap<PropertyKey, BuiltIn> = new Map(
-  Object.entries(METHODS).map(([name, method]) => [name, replacementOf(name, method)]),
-)
+export const ARRAY_METHODS: ReadonlyMap<PropertyKey, BuiltIn> = new Map<PropertyKey, BuiltIn>([
+  ...Object.entries({ ...METHODS, ...LOOPS }).map(([name, method]) => [name, replacementOf(name, method)] as const),
+  [Symbol.iterator, replacementOf('values', (handle) => new ItemIterator(handle))],
+])
 
 /** Counts a visit, and returns an item as the transaction sees it. */
 export function itemAt(handle: Handle, index: number): unknown {
@@ -45,10 +76,12 @@ export function spliceList(handle: Handle, change: Splice): void {
 
 function replacementOf(name: string, method: Method): BuiltIn {
   const builtIn = Reflect.get(Array.prototype, name) as BuiltIn
+  const isLoop = name in LOOPS
   return function (...args) {
     // A method that was taken from a view may be called on any array.
     const handle = (this as { [HANDLE]?: Handle })[HANDLE]
-    return handle === undefined ? builtIn.apply(this, args) : method(handle, args)
+    const isOrdinaryCall = handle?.shape === SHAPES.list && (!isLoop || typeof args[0] === 'function')
+    return isOrdinaryCall ? method(handle, args) : builtIn.apply(this, args)
   }
 }
 
@@ -65,6 +98,34 @@ function splice(handle: Handle, args: unknown[]): unknown[] {
   }
   spliceList(handle, { start, deleteCount, items: args.slice(2) })
   return removed
+}
+
+/** Calls the caller's function for each item, as the built-in methods do. Returns whether `onResult` ended the loop. */
+function loop(handle: Handle, [callback, thisArg]: unknown[], onResult: OnResult): boolean {
+  const { length } = handle.list(0)
+  for (let index = 0; index < length; index++) {
+    const item = handle.list(1).get(index, handle)
+    if (item === HOLE) continue
+    if (onResult(item, index, (callback as BuiltIn).call(thisArg, item, index, handle.view))) return true
+  }
+  return false
+}
+
+class ItemIterator extends Iterator<unknown, undefined> {
+  readonly #handle: Handle
+  #index = 0
+
+  constructor(handle: Handle) {
+    super()
+    this.#handle = handle
+  }
+
+  next(): IteratorResult<unknown, undefined> {
+    if (this.#index < this.#handle.list(0).length) return { done: false, value: itemAt(this.#handle, this.#index++) }
+    // An iterator that has ended doesn't see later items.
+    this.#index = Number.POSITIVE_INFINITY
+    return { done: true, value: undefined }
+  }
 }
 
 function integerOf(value: unknown): number {

@@ -2,8 +2,8 @@
 // The only real entry of each is a function, so that `structuredClone` throws instead of returning an empty collection.
 import { isObject } from '../../base/values.js'
 import { checkKey } from '../values/storable.js'
-import { HANDLE, type Handle, INSPECT } from './handle.js'
-import type { KeyedOverlay } from './keyed-overlay.js'
+import { HANDLE, type Handle, INSPECT, WRITE_VISITS } from './handle.js'
+import { type KeyedOverlay, OverlayCursor } from './keyed-overlay.js'
 
 type Entry = [unknown, unknown]
 
@@ -47,7 +47,7 @@ class MapView extends Map<unknown, unknown> {
 
   override set(key: unknown, value: unknown): this {
     checkKey(key)
-    this.#handle.keyed().set(key, value)
+    this.#handle.keyed(WRITE_VISITS).set(key, value)
     return this
   }
 
@@ -62,7 +62,7 @@ class MapView extends Map<unknown, unknown> {
   }
 
   override delete(key: unknown): boolean {
-    return tableFor(this.#handle, key).delete(key)
+    return tableFor(this.#handle, key, WRITE_VISITS).delete(key)
   }
 
   override clear(): void {
@@ -118,13 +118,13 @@ class SetView extends Set<unknown> {
 
   override add(member: unknown): this {
     checkKey(member)
-    const members = this.#handle.keyed()
+    const members = this.#handle.keyed(WRITE_VISITS)
     if (!members.has(member)) members.set(member, true)
     return this
   }
 
   override delete(member: unknown): boolean {
-    return tableFor(this.#handle, member).delete(member)
+    return tableFor(this.#handle, member, WRITE_VISITS).delete(member)
   }
 
   override clear(): void {
@@ -140,7 +140,7 @@ class SetView extends Set<unknown> {
   }
 
   override entries(): SetIterator<Entry> {
-    return new ViewIterator(this.#handle, (member): Entry => [member, member])
+    return new ViewIterator(this.#handle, ({ key }): Entry => [key, key])
   }
 
   override [Symbol.iterator](): SetIterator<unknown> {
@@ -177,42 +177,41 @@ function completeView(prototype: object, BuiltIn: new (items: never) => object):
 }
 
 /** Returns the contents for a lookup. `apply` may have used an object as a key, which must not seem to be absent. */
-function tableFor(handle: Handle, key: unknown): KeyedOverlay {
-  const table = handle.keyed()
+function tableFor(handle: Handle, key: unknown, visitCount = 1): KeyedOverlay {
+  const table = handle.keyed(visitCount)
   if (isObject(key) && table.has(handle.scope.handleOf(key)?.base ?? key)) checkKey(key)
   return table
 }
 
-function keyOf(key: unknown): unknown {
-  return key
+function keyOf(cursor: OverlayCursor): unknown {
+  return cursor.key
 }
 
-function valueOf(key: unknown, table: KeyedOverlay, handle: Handle): unknown {
-  return table.get(key, handle)
+function valueOf(cursor: OverlayCursor, handle: Handle): unknown {
+  return cursor.read(handle)
 }
 
-function entryOf(key: unknown, table: KeyedOverlay, handle: Handle): Entry {
-  return [key, table.get(key, handle)]
+function entryOf(cursor: OverlayCursor, handle: Handle): Entry {
+  return [cursor.key, cursor.read(handle)]
 }
 
 /** Like a Map's own iterator, it has the iterator helpers, and no `return`: it continues after a loop has left it. */
 class ViewIterator<Item> extends Iterator<Item, undefined> {
   readonly #handle: Handle
-  readonly #keys: Iterator<unknown>
-  readonly #itemOf: (key: unknown, table: KeyedOverlay, handle: Handle) => Item
+  readonly #cursor: OverlayCursor
+  readonly #itemOf: (cursor: OverlayCursor, handle: Handle) => Item
 
-  constructor(handle: Handle, itemOf: (key: unknown, table: KeyedOverlay, handle: Handle) => Item) {
+  constructor(handle: Handle, itemOf: (cursor: OverlayCursor, handle: Handle) => Item) {
     super()
     this.#handle = handle
-    this.#keys = handle.keyed().keys()
+    this.#cursor = new OverlayCursor(handle.keyed())
     this.#itemOf = itemOf
   }
 
   next(): IteratorResult<Item, undefined> {
-    const table = this.#handle.keyed()
-    const { done, value: key } = this.#keys.next()
-    if (done === true) return { done, value: undefined }
-    checkKey(key)
-    return { done: false, value: this.#itemOf(key, table, this.#handle) }
+    this.#handle.scope.visit(1)
+    if (!this.#cursor.advance()) return { done: true, value: undefined }
+    checkKey(this.#cursor.key)
+    return { done: false, value: this.#itemOf(this.#cursor, this.#handle) }
   }
 }

@@ -10,6 +10,9 @@ export const HANDLE: unique symbol = Symbol('handle')
 /** The method by which Node.js prints an object. */
 export const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom')
 
+/** How many visits it counts to set or delete a field, an entry or an item. That includes its later encoding. */
+export const WRITE_VISITS = 5
+
 /** What a view needs of its transaction. */
 export interface HandleScope {
   readonly shadows: Shadows
@@ -44,9 +47,9 @@ export class Handle {
     this.key = key
   }
 
-  /** Counts a visit, and returns the contents of a plain object, a Map or a Set. */
-  keyed(): KeyedOverlay {
-    this.scope.visit(1)
+  /** Counts visits, and returns the contents of a plain object, a Map or a Set. */
+  keyed(visitCount = 1): KeyedOverlay {
+    this.scope.visit(visitCount)
     if (this.overlay === null) {
       this.overlay = new KeyedOverlay(this.scope.shadows.keyed(this.base, this.shape), this.shape)
       this.scope.onOverlay(this)
@@ -54,7 +57,7 @@ export class Handle {
     return this.overlay as KeyedOverlay
   }
 
-  /** Returns the contents of an array. */
+  /** Counts visits, and returns the contents of an array. */
   list(visitCount: number): ListOverlay {
     this.scope.visit(visitCount)
     if (this.overlay === null) {

@@ -1,5 +1,5 @@
 // Holds changes to a plain object, a Map or a Set, without touching it. Each operation takes constant time.
-import { type KeyedTable, type Shape, SHAPES } from './tables.js'
+import { type Cursor, type KeyedTable, LookupCursor, MapCursor, SHAPES, type Shape } from './tables.js'
 
 /** Turns a value of the table below into what a reader gets. */
 export interface ValueWrapper {
@@ -53,13 +53,14 @@ export class KeyedOverlay implements KeyedTable {
     return true
   }
 
-  /** Lists the keys in the order that the container would have. For a Map or a Set, it follows later changes. */
-  keys(): IterableIterator<unknown> {
-    if (this.#shape !== SHAPES.fields || this.added === null) return new KeyIterator(this)
+  /** Steps through the entries in the order that the container would have. */
+  cursor(): Cursor {
+    const cursor = new OverlayCursor(this)
+    if (this.#shape !== SHAPES.fields || this.added === null) return cursor
     // A plain object lists its integer keys first, in ascending order.
     const ordered: Record<string, boolean> = Object.create(null)
-    for (const key of new KeyIterator(this)) ordered[key as string] = true
-    return Object.keys(ordered).values()
+    while (cursor.advance()) ordered[cursor.key as string] = true
+    return new LookupCursor(Object.keys(ordered).values(), this)
   }
 
   #isBelow(key: unknown): boolean {
@@ -67,26 +68,39 @@ export class KeyedOverlay implements KeyedTable {
   }
 }
 
-/** A generator would take twice as long. */
-class KeyIterator extends Iterator<unknown> {
+/** Like the iterator of a Map, it follows the changes that are made meanwhile. */
+export class OverlayCursor implements Cursor {
+  key: unknown
   readonly #overlay: KeyedOverlay
-  #keys: Iterator<unknown>
+  #cursor: Cursor
   #isBelow = true
 
   constructor(overlay: KeyedOverlay) {
-    super()
     this.#overlay = overlay
-    this.#keys = overlay.below.keys()
+    this.#cursor = overlay.below.cursor()
   }
 
-  next(): IteratorResult<unknown, undefined> {
-    let step = this.#keys.next()
-    if (!this.#isBelow) return step
+  get value(): unknown {
+    return this.read()
+  }
+
+  /** Returns the value, like the overlay's `get`. */
+  read(wrapper?: ValueWrapper): unknown {
+    const { replaced } = this.#overlay
+    if (!this.#isBelow) return this.#cursor.value
+    if (replaced?.has(this.key)) return replaced.get(this.key)
+    return wrapper === undefined ? this.#cursor.value : wrapper.wrap(this.#cursor.value, this.key)
+  }
+
+  advance(): boolean {
     const { deleted, added } = this.#overlay
-    while (step.done !== true && deleted?.has(step.value)) step = this.#keys.next()
-    if (step.done !== true) return step
+    while (this.#cursor.advance()) {
+      this.key = this.#cursor.key
+      if (!this.#isBelow || deleted?.has(this.key) !== true) return true
+    }
+    if (!this.#isBelow) return false
     this.#isBelow = false
-    if (added !== null) this.#keys = added.keys()
-    return this.#keys.next()
+    if (added !== null) this.#cursor = new MapCursor(added)
+    return this.advance()
   }
 }

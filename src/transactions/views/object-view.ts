@@ -1,5 +1,7 @@
 // The view of a plain object: a proxy whose target is its handle.
-import { HANDLE, Handle, INSPECT } from './handle.js'
+import { setField } from '../../node/application/plain-data.js'
+import { SHALLOW_COPY } from '../values/storable.js'
+import { HANDLE, Handle, INSPECT, WRITE_VISITS } from './handle.js'
 import { checkDescriptor, descriptorOf, refuseFreezing, refuseNewPrototype, refuseOperation } from './proxy-traps.js'
 
 export function createObjectView(handle: Handle): object {
@@ -9,13 +11,14 @@ export function createObjectView(handle: Handle): object {
 // Without this, `console.log` would print the target, and with it the whole state.
 Object.defineProperty(Handle.prototype, INSPECT, {
   value(this: Handle & { [HANDLE]?: Handle }): object {
-    return { ...(this[HANDLE] ?? this).view }
+    return copyOf(this[HANDLE] ?? this)
   },
 })
 
 const TRAPS: ProxyHandler<Handle> = {
-  get(handle, key) {
-    if (typeof key === 'symbol') return key === HANDLE ? handle : undefined
+  get(handle, key, receiver) {
+    if (key === HANDLE) return handle
+    if (typeof key === 'symbol') return key === SHALLOW_COPY && receiver === handle.view ? copyOf(handle) : undefined
     const { scope, base } = handle
     if (handle.overlay === null && Object.hasOwn(base, key) && !scope.shadows.has(base)) {
       scope.visit(1)
@@ -31,16 +34,16 @@ const TRAPS: ProxyHandler<Handle> = {
   set(handle, key, value, receiver) {
     // The receiver is another object if that inherits from the view.
     if (receiver !== handle.view) return Reflect.defineProperty(receiver, key, descriptorOf(value))
-    return setField(handle, key, value)
+    return writeField(handle, key, value)
   },
 
   defineProperty(handle, key, descriptor) {
     checkDescriptor(descriptor, handle.keyed().has(key))
-    return setField(handle, key, descriptor.value)
+    return writeField(handle, key, descriptor.value)
   },
 
   deleteProperty(handle, key) {
-    handle.keyed().delete(key)
+    handle.keyed(WRITE_VISITS).delete(key)
     return true
   },
 
@@ -50,11 +53,7 @@ const TRAPS: ProxyHandler<Handle> = {
     return prototype !== null && key in prototype
   },
 
-  ownKeys(handle) {
-    const keys = [...handle.keyed().keys()] as string[]
-    handle.scope.visit(keys.length)
-    return keys
-  },
+  ownKeys: keysOf,
 
   getOwnPropertyDescriptor(handle, key) {
     const fields = handle.keyed()
@@ -66,8 +65,22 @@ const TRAPS: ProxyHandler<Handle> = {
   preventExtensions: refuseFreezing,
 }
 
-function setField(handle: Handle, key: string | symbol, value: unknown): true {
+function keysOf(handle: Handle): string[] {
+  const keys: string[] = []
+  const cursor = handle.keyed().cursor()
+  while (cursor.advance()) keys.push(cursor.key as string)
+  handle.scope.visit(keys.length)
+  return keys
+}
+
+function copyOf(handle: Handle): object {
+  const copy: object = Object.getPrototypeOf(handle.base) === null ? Object.create(null) : {}
+  for (const key of keysOf(handle)) setField(copy, key, handle.keyed().get(key, handle))
+  return copy
+}
+
+function writeField(handle: Handle, key: string | symbol, value: unknown): true {
   if (typeof key === 'symbol') refuseOperation('use a symbol as a key in the state', 'use a string')
-  handle.keyed().set(key, value)
+  handle.keyed(WRITE_VISITS).set(key, value)
   return true
 }

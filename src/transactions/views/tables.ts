@@ -17,7 +17,15 @@ export interface KeyedTable {
   readonly size: number
   has(key: unknown): boolean
   get(key: unknown): unknown
-  keys(): IterableIterator<unknown>
+  cursor(): Cursor
+}
+
+/** Steps through the entries of a table. Unlike an iterator, it allocates nothing for an entry. */
+export interface Cursor {
+  readonly key: unknown
+  readonly value: unknown
+  /** Moves to the next entry, at first to the first one. Returns false at the end. */
+  advance(): boolean
 }
 
 /** An array. */
@@ -85,8 +93,8 @@ class FieldTable implements KeyedTable {
     return this.has(key) ? this.#object[key as string] : undefined
   }
 
-  keys(): IterableIterator<unknown> {
-    return Object.keys(this.#object).values()
+  cursor(): Cursor {
+    return new LookupCursor(Object.keys(this.#object).values(), this)
   }
 }
 
@@ -110,8 +118,8 @@ class MapTable implements KeyedTable {
     return unguardedMethodsOf(this.#map).get.call(this.#map, key)
   }
 
-  keys(): IterableIterator<unknown> {
-    return unguardedMethodsOf(this.#map).keys.call(this.#map)
+  cursor(): Cursor {
+    return new MapCursor(this.#map)
   }
 }
 
@@ -134,7 +142,50 @@ class SetTable implements KeyedTable {
     return this.#set.has(key) ? true : undefined
   }
 
-  keys(): IterableIterator<unknown> {
-    return this.#set.keys()
+  cursor(): Cursor {
+    return new LookupCursor(this.#set.keys(), this)
+  }
+}
+
+/** Looks a value up only if it is read. */
+export class LookupCursor implements Cursor {
+  key: unknown
+  readonly #keys: Iterator<unknown>
+  readonly #table: KeyedTable
+
+  constructor(keys: Iterator<unknown>, table: KeyedTable) {
+    this.#keys = keys
+    this.#table = table
+  }
+
+  get value(): unknown {
+    return this.#table.get(this.key)
+  }
+
+  advance(): boolean {
+    const { done, value } = this.#keys.next()
+    this.key = value
+    return done !== true
+  }
+}
+
+/** In a large Map, a lookup for each key would take many times as long, because it misses the processor's cache. */
+export class MapCursor implements Cursor {
+  key: unknown
+  value: unknown
+  readonly #keys: MapIterator<unknown>
+  readonly #values: MapIterator<unknown>
+
+  constructor(map: Map<unknown, unknown>) {
+    const methods = unguardedMethodsOf(map)
+    this.#keys = methods.keys.call(map)
+    this.#values = methods.values.call(map)
+  }
+
+  advance(): boolean {
+    const { done, value } = this.#keys.next()
+    this.key = value
+    this.value = this.#values.next().value
+    return done !== true
   }
 }
