@@ -11,7 +11,12 @@ import { type Effects, encodeEffects } from './encode-effects.js'
 
 export type { Effects } from './encode-effects.js'
 
-/** How many visits one transaction may make. */
+/**
+ * How many visits one transaction may make, including the copy of its result. Reading a field, an entry or an item is
+ * one visit, and reaching an object for the first time is one more. So a loop that reads one field of each record
+ * makes three for each. Setting or deleting counts 5, an item that is inserted or removed 1, listing a plain object's
+ * keys 3 for each, and 128 bytes 1.
+ */
 export const MAX_VISITS: number = 1_000_000
 /** For the fields of an error. One that needs more wouldn't fit its text. */
 const MAX_ERROR_VISITS = 100_000

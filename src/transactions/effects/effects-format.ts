@@ -16,6 +16,7 @@
 import type { Cell } from '../values/cells.js'
 import type { Shape } from '../views/tables.js'
 
+/** The text after `JSON.parse`. */
 export type ParsedEffects = [checksum: number, paths: Cell[], changes: Change[], rows?: Cell[]]
 
 export type Change = KeyedChange | ListChange | LeafChange

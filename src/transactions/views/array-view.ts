@@ -28,6 +28,7 @@ const TRAPS: ProxyHandler<Target> = {
     const index = indexOf(key)
     if (index !== -1) return itemAt(handle, index)
     checkNoProperty(handle, key)
+    if (key === '__proto__') return undefined
     return ARRAY_METHODS.get(key) ?? Reflect.get(Array.prototype, key, handle.view)
   },
 

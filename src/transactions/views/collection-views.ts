@@ -7,6 +7,9 @@ import { type KeyedOverlay, OverlayCursor } from './keyed-overlay.js'
 
 type Entry = [unknown, unknown]
 
+/** Each new iterator passes the deleted keys again, so a loop that keeps deleting the first key takes quadratic time. */
+const SKIPS_PER_VISIT = 4
+
 export function createMapView(handle: Handle): object {
   return new MapView(handle)
 }
@@ -209,8 +212,9 @@ class ViewIterator<Item> extends Iterator<Item, undefined> {
   }
 
   next(): IteratorResult<Item, undefined> {
-    this.#handle.scope.visit(1)
-    if (!this.#cursor.advance()) return { done: true, value: undefined }
+    const hasEntry = this.#cursor.advance()
+    this.#handle.scope.visit(1 + Math.floor(this.#cursor.skippedCount / SKIPS_PER_VISIT))
+    if (!hasEntry) return { done: true, value: undefined }
     checkKey(this.#cursor.key)
     return { done: false, value: this.#itemOf(this.#cursor, this.#handle) }
   }

@@ -71,6 +71,8 @@ export class KeyedOverlay implements KeyedTable {
 /** Like the iterator of a Map, it follows the changes that are made meanwhile. */
 export class OverlayCursor implements Cursor {
   key: unknown
+  /** How many deleted keys the latest step passed. */
+  skippedCount = 0
   readonly #overlay: KeyedOverlay
   #cursor: Cursor
   #isBelow = true
@@ -93,14 +95,21 @@ export class OverlayCursor implements Cursor {
   }
 
   advance(): boolean {
-    const { deleted, added } = this.#overlay
-    while (this.#cursor.advance()) {
-      this.key = this.#cursor.key
-      if (!this.#isBelow || deleted?.has(this.key) !== true) return true
-    }
-    if (!this.#isBelow) return false
+    this.skippedCount = 0
+    if (this.#isBelow && this.#advanceBelow()) return true
+    if (this.#isBelow && this.#overlay.added !== null) this.#cursor = new MapCursor(this.#overlay.added)
     this.#isBelow = false
-    if (added !== null) this.#cursor = new MapCursor(added)
-    return this.advance()
+    const hasEntry = this.#cursor.advance()
+    this.key = this.#cursor.key
+    return hasEntry
+  }
+
+  #advanceBelow(): boolean {
+    const { deleted } = this.#overlay
+    for (; this.#cursor.advance(); this.skippedCount++) {
+      this.key = this.#cursor.key
+      if (deleted?.has(this.key) !== true) return true
+    }
+    return false
   }
 }

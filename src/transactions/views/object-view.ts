@@ -4,6 +4,9 @@ import { SHALLOW_COPY } from '../values/storable.js'
 import { HANDLE, Handle, INSPECT, WRITE_VISITS } from './handle.js'
 import { checkDescriptor, descriptorOf, refuseFreezing, refuseNewPrototype, refuseOperation } from './proxy-traps.js'
 
+/** The engine checks the keys that a proxy lists, which takes several times as long as a read. */
+const LISTED_KEY_VISITS = 3
+
 export function createObjectView(handle: Handle): object {
   return new Proxy(handle, TRAPS)
 }
@@ -26,7 +29,8 @@ const TRAPS: ProxyHandler<Handle> = {
     }
     const fields = handle.keyed()
     const value = fields.get(key, handle)
-    if (value !== undefined || fields.has(key)) return value
+    // With the key `__proto__` from an input, a transaction could otherwise change the leader's `Object.prototype`.
+    if (value !== undefined || key === '__proto__' || fields.has(key)) return value
     const prototype = Object.getPrototypeOf(base) as object | null
     return prototype === null ? undefined : Reflect.get(prototype, key, handle.view)
   },
@@ -69,7 +73,7 @@ function keysOf(handle: Handle): string[] {
   const keys: string[] = []
   const cursor = handle.keyed().cursor()
   while (cursor.advance()) keys.push(cursor.key as string)
-  handle.scope.visit(keys.length)
+  handle.scope.visit(keys.length * LISTED_KEY_VISITS)
   return keys
 }
 

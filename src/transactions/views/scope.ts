@@ -78,6 +78,8 @@ export class Scope implements HandleScope {
     const leaf = this.shadows.leaf(handle.base)
     if (ArrayBuffer.isView(leaf)) this.visit(Math.floor(leaf.length / BYTES_PER_VISIT))
     const copy = copyOfLeaf(leaf)
+    // An added property would be lost. Bytes must accept one, because libraries cache a DataView there.
+    if (handle.shape === SHAPES.date) Object.preventExtensions(copy)
     this.leaves ??= new Map()
     this.leaves.set(copy, handle)
     return copy
