@@ -22,7 +22,7 @@ export type ParsedEffects = [checksum: number, paths: Cell[], changes: Change[],
 export type Change = KeyedChange | ListChange | LeafChange
 export type KeyedChange = [path: number, entries: Cell[], deletedKeys?: Cell[]]
 export type ListChange = [path: number, entries: Cell[], splices: SpliceCells[]]
-export type LeafChange = [path: number, contents: Cell]
+type LeafChange = [path: number, contents: Cell]
 export type SpliceCells = [start: number, deleteCount: number, ...items: Cell[]]
 
 /** The object at each path, and its shape. */

@@ -58,8 +58,9 @@ const TRAPS: ProxyHandler<Target> = {
   },
 
   getOwnPropertyDescriptor({ 0: handle }, key) {
-    if (key === 'length')
+    if (key === 'length') {
       return { value: handle.list(0).length, writable: true, enumerable: false, configurable: false }
+    }
     return hasItem(handle, key) ? descriptorOf(itemAt(handle, indexOf(key))) : undefined
   },
 
