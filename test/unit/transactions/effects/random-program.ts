@@ -5,6 +5,7 @@ import { describeGraph, isLeaf, isObject, put } from '../values/graphs.js'
 type Step = () => unknown
 
 const KEYS = ['a', 'b', 'c', '2', '1', '__proto__', 'constructor', 'length', '\ud800', 'toString']
+const FIELDS = ['a', 'b', 'z']
 const PRIMITIVES = [0, -0, 1, 1.5, Number.NaN, Infinity, 2n ** 70n, 'x', '\udc00é', '', null, undefined, true]
 const INDEXES = [0, 1, 2, 3, -1, -2, 9, 1.5, -0.5, undefined]
 const UNSTORABLE = [() => 1, new URL('http://localhost'), Symbol('s'), new Map([[{}, 1]]), new Array(3)]
@@ -48,6 +49,9 @@ export class RandomProgram {
   #walk(): object {
     let object = this.#heldObjects.length > 0 && this.#below(3) === 0 ? this.#pick(this.#heldObjects) : this.#state
     for (let depth = this.#below(4); depth > 0 && !isLeaf(object); depth--) {
+      // A view reads a field in another way if nothing has listed or changed the object's keys.
+      const fields = FIELDS.map((name): unknown => Reflect.get(object, name))
+      this.observations.push(fields.map(rankOf).join())
       const values: unknown[] = object instanceof Map ? [...object.values()] : Object.values(object)
       object = this.#pick(values.filter(isObject)) ?? object
     }
