@@ -20,6 +20,7 @@ import type { BenchmarkName, OptionsOf } from './scenarios/options.js'
 import { plainClusterBenchmark } from './scenarios/plain-cluster.js'
 import { plainPausesBenchmark } from './scenarios/plain-pauses.js'
 import { plainServiceBenchmark } from './scenarios/plain-service.js'
+import { transactionLoopsBenchmark } from './scenarios/transaction-loops.js'
 import { transactionsBenchmark } from './scenarios/transactions.js'
 import { transactionsMemoryBenchmark } from './scenarios/transactions-memory.js'
 import { plainStateBenchmark } from './scenarios/plain-state.js'
@@ -77,6 +78,7 @@ const PROGRAMS: Programs = {
   'plain-pauses': plainPausesBenchmark,
   'plain-service': plainServiceBenchmark,
   transactions: transactionsBenchmark,
+  'transaction-loops': transactionLoopsBenchmark,
   'transactions-memory': transactionsMemoryBenchmark,
   'map-reads': mapReadsBenchmark,
   'map-writes': mapWritesBenchmark,

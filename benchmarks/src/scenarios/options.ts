@@ -247,6 +247,10 @@ export const BENCHMARKS = {
     description: 'the rate of a transaction, compared with the same command through apply',
     defaults: { ...COMMON, rounds: 9, seconds: 0.8, warmUpSeconds: 10, store: BEST_STORE },
   },
+  'transaction-loops': {
+    description: 'loops over many records in a transaction, compared with plain data',
+    defaults: { ...COMMON, rounds: 9 },
+  },
   'transactions-memory': {
     description: 'memory and pauses of transactions, with many records and a full table of idempotency keys',
     defaults: { ...COMMON, seconds: 10, store: BEST_STORE, keys: 1_000_000 },
