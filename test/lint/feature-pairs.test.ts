@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { complaintAboutTag } from '../support/test-tags.js'
 
-const FEATURES = ['locks', 'roles', 'cron', 'queues', 'maps', 'feeds', 'expiry', 'large writes']
+const FEATURES = ['locks', 'roles', 'cron', 'queues', 'maps', 'feeds', 'expiry', 'large writes', 'transactions']
 const EVENTS = ['deployment', 'failing task', 'skewed clock', 'burst', 'restored backup', 'full budget']
 
 const page = new URL('../feature-pairs.md', import.meta.url)
