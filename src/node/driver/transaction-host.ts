@@ -1,6 +1,6 @@
 // The contract between a node and a state machine with transactions, which lies above it and may come from another copy
 // of the library.
-import type { NodeId, Term } from '../../core/types.js'
+import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import type { RaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { TransactionsOrigin } from '../application/machine-tree.js'
@@ -50,7 +50,7 @@ export interface RunningHost {
   /** @throws the error with which `beforePropose` refuses the command */
   check(command: unknown): void
   /** Proposes a command in one term only, without a deadline, and even while the node drains its calls. */
-  propose(command: unknown, term: Term): Promise<{ readonly result: unknown }>
+  propose(command: unknown, term: Term): Promise<{ readonly index: LogIndex }>
   /** Schedules a turn. */
   wake(): void
   /** Logs a warning. Those of one `kind` are rate-limited together. */

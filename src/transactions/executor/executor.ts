@@ -1,7 +1,7 @@
 // The leader's side of calls, for one term: queues requests, runs them in batches, and proposes each batch's effects.
 // One batch is in flight at a time, because the next needs the state that it leaves. The first batch has no calls: it
 // brings new top-level fields, and shows every member that the requests of earlier terms will never take effect.
-import type { NodeId, Term } from '../../core/types.js'
+import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { isRaftError, textOf } from '../../base/errors.js'
 import { Queue } from '../../base/queue.js'
 import type { Timer } from '../../interfaces/clock.js'
@@ -165,11 +165,11 @@ export class Executor implements LocalLeader {
   }
 
   #propose(batch: Batch, requests: readonly QueuedRequest[]): void {
-    const { node, host } = this.#context
-    const onApplied = ({ result }: { readonly result: unknown }): void => {
+    const { node, host, replicated } = this.#context
+    const onApplied = ({ index }: { readonly index: LogIndex }): void => {
       this.#commitMs = node.clock.now() - this.#proposedAt
-      // The log has answered the callers, unless the batch was void.
-      if (result === true) this.#hasBegun = true
+      // The log has answered the callers, unless the batch was void. A wrapper of `apply` could change its result.
+      if (replicated.appliedAt === index) this.#hasBegun = true
       else this.#putBack(requests)
     }
     const onEnded = (): void => {

@@ -45,6 +45,8 @@ export class TransactionState {
   keys: KeyTable = new Map()
   /** Null unless a node runs. */
   listener: OutcomeListener | null = null
+  /** The index of the last batch that wasn't void. It isn't replicated. */
+  appliedAt: LogIndex = 0
 
   constructor(state: object, fields: TopLevelFields) {
     this.state = state
@@ -69,6 +71,7 @@ export class TransactionState {
     if (record.term !== context.term) this.listener?.onTerm(context.term)
     record.term = context.term
     if (!this.isCurrent(batch, context.term)) return false
+    this.appliedAt = context.index
     record.revision += 1
     const local = fields.unset.size > 0 ? fields.hideLocalValues() : null
     if (batch.fields !== '') record.fields = [...record.fields, ...fields.set(batch.fields)]

@@ -170,6 +170,8 @@ describe('wrappers', () => {
   it.each<[string, (result: unknown) => unknown]>([
     ['passes on', (result) => result],
     ['delays', (result) => Promise.resolve(result)],
+    ['wraps', (result) => ({ result })],
+    ['drops', () => undefined],
   ])('behind a copy whose `apply` %s the result, each call takes effect once', async (_, change) => {
     const cluster = await Cluster.start(() => {
       const inner = counter()
