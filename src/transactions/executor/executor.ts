@@ -50,7 +50,8 @@ export class Executor implements LocalLeader {
   #pause: Timer | null = null
   /** The refusal of the last batch for lack of disk space, by which the next one is built. */
   #noSpace: Refusal | null = null
-  #proposedAt = Number.NEGATIVE_INFINITY
+  /** When a batch of this term, which may remove expired keys, was last applied. */
+  #sweptAt = Number.NEGATIVE_INFINITY
   #commitMs = 0
   #refusedCount = 0
 
@@ -138,7 +139,7 @@ export class Executor implements LocalLeader {
       logTime: host.logTime(),
       resentLimitMs: host.isSimulated ? null : resentLimitMs,
       noSpace,
-      areKeysSwept: node.clock.now() - this.#proposedAt < EXPIRY_INTERVAL_MS,
+      areKeysSwept: node.clock.now() - this.#sweptAt < EXPIRY_INTERVAL_MS,
     })
   }
 
@@ -166,8 +167,10 @@ export class Executor implements LocalLeader {
 
   #propose(batch: Batch, requests: readonly QueuedRequest[]): void {
     const { node, host, replicated } = this.#context
+    const proposedAt = node.clock.now()
     const onApplied = ({ index }: { readonly index: LogIndex }): void => {
-      this.#commitMs = node.clock.now() - this.#proposedAt
+      this.#sweptAt = node.clock.now()
+      this.#commitMs = this.#sweptAt - proposedAt
       // The log has answered the callers, unless the batch was void. A wrapper of `apply` could change its result.
       if (replicated.appliedAt === index) this.#hasBegun = true
       else this.#putBack(requests)
@@ -180,7 +183,6 @@ export class Executor implements LocalLeader {
     try {
       void host.propose(batch, this.term).then(onApplied, onRejected).then(onEnded)
       this.#isInFlight = true
-      this.#proposedAt = node.clock.now()
     } catch (error) {
       onRejected(error)
     }

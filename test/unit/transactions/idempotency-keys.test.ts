@@ -211,4 +211,15 @@ describe('a full budget', () => {
       await cluster.expectEverywhere({ count: 2 * count })
     },
   )
+
+  it("when commits take more than a second, a refused key doesn't block the calls behind it", async () => {
+    const node = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 500 }
+    const cluster = await Cluster.start(withKeys({ maxBytes: 1_000 }), { node })
+    const { count } = await fill(cluster)
+    cluster.delaysOf = () => [600]
+    await cluster.clock.run(2_000)
+    const { add } = cluster.calls('a')
+    const calls = [track(add!(1, { ...keyed('more'), ...PATIENT })), track(add!(1, { timeoutMs: 10_000 }))]
+    expect(await cluster.endings(...calls)).toEqual(['RAFT_OVERLOADED rejected', count + 1])
+  })
 })
