@@ -1,5 +1,5 @@
 // Checks the options that `createStateMachine` has for transactions.
-import { checkCount, checkFunction, checkKeys, isOptions, refuse, show } from '../base/option-checks.js'
+import { checkBoolean, checkCount, checkFunction, checkKeys, isOptions, refuse, show } from '../base/option-checks.js'
 import { isPlainObject } from '../base/values.js'
 import type { KeySettings } from './executor/batch-builder.js'
 import type { Transactions, TransactionStateMachineOptions } from './types.js'
@@ -12,7 +12,7 @@ const MAX_KEY_BYTES = 2 * 1024 * 1024 * 1024
 
 /** @throws RaftError RAFT_INVALID_OPTION */
 export function checkTransactionOptions(options: AnyOptions): void {
-  const { transactions, apply, since, version = 1 } = options
+  const { transactions, apply, since, version = 1, concurrentSnapshots } = options
   if (!isOptions(transactions) || !isPlainObject(transactions)) {
     refuse(`transactions is ${show(transactions)}: use an object of functions, such as { add(state, input) { … } }`)
   }
@@ -20,16 +20,16 @@ export function checkTransactionOptions(options: AnyOptions): void {
     checkFunction(`transactions.${name}`, transaction, 'a function, (state, input) => result')
     if (name === 'then') refuse('a transaction is named then, so `await` would call it: rename it')
   }
+  // The plain state machine gets wrappers of these, and so can't check them.
+  for (const name of ['apply', 'beforePropose', 'addsData', 'digest'] as const) {
+    if (options[name] !== undefined) checkFunction(name, options[name], 'a function')
+  }
+  if (concurrentSnapshots !== undefined) checkBoolean('concurrentSnapshots', concurrentSnapshots)
   if (apply === undefined) {
     const unused = (['beforePropose', 'addsData'] as const).find((name) => options[name] !== undefined)
     if (unused !== undefined) refuse(`${unused} is only for the commands of \`apply\`: remove it`)
-  } else {
-    checkFunction('apply', apply, 'a function, (state, command) => result')
-    if (since === undefined) {
-      refuse(
-        `\`transactions\` beside \`apply\` need \`since\`: raise \`version\` by one, and give \`since\` that number`,
-      )
-    }
+  } else if (since === undefined) {
+    refuse('`transactions` beside `apply` need `since`: raise `version` by one, and give `since` that number')
   }
   if (since === undefined) return
   checkCount('since', since, 1)

@@ -29,6 +29,10 @@ describe('createStateMachine', () => {
     ['a time of 0', { idempotencyKeys: { ttlMs: 0 } }, /idempotencyKeys\.ttlMs/],
     ['an infinite time', { idempotencyKeys: { ttlMs: Infinity } }, /idempotencyKeys\.ttlMs/],
     ['a budget above 2 GiB', { idempotencyKeys: { maxBytes: 2 ** 31 + 1 } }, /at most 2147483648/],
+    ['a `concurrentSnapshots` that is no boolean', { concurrentSnapshots: 'yes' }, /concurrentSnapshots/],
+    ['a `digest` that is no function', { digest: 'sha256' }, /digest/],
+    ['a `beforePropose` that is no function', { apply: add, since: 1, beforePropose: true }, /beforePropose/],
+    ['an `addsData` that is no function', { apply: add, since: 1, addsData: true }, /addsData/],
     ['a Map as the initial state', { initialState: new Map() }, /initialState/],
   ])('%s is refused', (_, options, message) => {
     expect(() => counter({}, options)).toThrow(refusal('RAFT_INVALID_OPTION', message))
