@@ -6,6 +6,7 @@ import { excessBytesOf, MAX_BYTES_PER_CHARACTER } from '../limits.js'
 import { type Batch, createBatch, type Outcome, OUTCOMES } from '../state/batch-format.js'
 import { bytesOfKey, type KeptOutcome, outcomeOfKey, STORED_OVERHEAD_LENGTH } from '../state/idempotency-keys.js'
 import type { TransactionState } from '../state/transaction-state.js'
+import { encodeError, reviveError } from '../values/error-text.js'
 import type { QueuedRequest } from './queued-request.js'
 import { effectsTooLarge, keysFull, ranTooLong, unfitEffects, unknownTransaction, visitedTooMuch } from './refusals.js'
 import type { TransactionTable } from './transaction-table.js'
@@ -130,12 +131,23 @@ export class BatchBuilder {
       case 'returned':
         return { outcome: OUTCOMES.returned, value: result.value, effects: result.effects, isFirstOfKey }
       case 'threw':
-        return { outcome: OUTCOMES.threw, value: result.value, effects: null, isFirstOfKey }
+        return { outcome: OUTCOMES.threw, value: this.#fitError(result.value), effects: null, isFirstOfKey }
       case 'visitedTooMuch':
         return visitedTooMuch(transaction)
       case 'timedOut':
         return ranTooLong(transaction, limitMs as number)
     }
+  }
+
+  /** Under a small `commandBytes`, an error loses its stack and then its fields, so that it still reaches the caller. */
+  #fitError(text: string): string {
+    // The rest is for the call's key, and for a codec's escapes.
+    const maxBytes = this.#rules.maxCallBytes / 2
+    if (excessBytesOf(text, maxBytes) === null) return text
+    const { name, message, fields } = reviveError(JSON.parse(text))
+    const head = { name, stack: '', message: message.slice(0, maxBytes / (2 * MAX_BYTES_PER_CHARACTER)) }
+    const withFields = encodeError({ ...fields, ...head })
+    return excessBytesOf(withFields, maxBytes) === null ? withFields : encodeError(head)
   }
 
   #checkKeys(newBytes: number): Verdict | null {

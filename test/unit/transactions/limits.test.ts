@@ -124,6 +124,16 @@ describe('a call that is too large', () => {
     expect(await largestAccepted(4_096, measure)).toBeGreaterThan(3_500)
   })
 
+  it('with a small commandBytes, a long error reaches its caller shortened', async () => {
+    const fail: Table[string] = (_, fieldLength) => {
+      throw Object.assign(new RangeError('€'.repeat(1_000)), { field: 'x'.repeat(fieldLength) })
+    }
+    const cluster = await Cluster.start(() => counter({ fail }), { node: { limits: { commandBytes: 4_096 } } })
+    const head = { name: 'RangeError', message: expect.stringMatching(/^€{100}/) }
+    expect(await cluster.failure('b', 'fail', 2)).toMatchObject({ ...head, field: 'xx' })
+    expect(await cluster.failure('b', 'fail', 5_000)).toMatchObject(head)
+  })
+
   it('a limit that is lowered while a call is pending fails that call, and no later one', async () => {
     const cluster = await Cluster.start(() => counter(SIZED))
     const calls = [track(cluster.calls('b').measure!('x'.repeat(10_000))), track(cluster.calls('b').add!(1))]
