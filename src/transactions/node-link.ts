@@ -62,6 +62,9 @@ export class NodeLink implements TransactionLayer {
   }
 
   check(): void {
+    if (this.#machine.replicated.isMigratedByRun) {
+      refuse('`run` has migrated this state outside the log: give the node a new state machine')
+    }
     this.#checkCodec()
     this.#checkInitialState()
   }

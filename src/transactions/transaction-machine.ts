@@ -3,6 +3,7 @@ import { RaftError } from '../base/errors.js'
 import { oneOf, refuse, show } from '../base/option-checks.js'
 import { isThenable } from '../base/promises.js'
 import type { ApplyContext } from '../interfaces/state-machine.js'
+import { ORIGIN, type Subtree } from '../node/application/machine-tree.js'
 import type { AttachableOrigin } from '../node/layer-access.js'
 import { createPlainStateMachine, type PlainStateMachineOptions } from '../state-machines/create-state-machine.js'
 import type { StateExtension } from '../state-machines/plain-state.js'
@@ -46,9 +47,10 @@ export function createTransactionMachine(options: AnyOptions): AnyMachine {
       throw new TypeError(`${table.running} used the \`state\` of its state machine: use its first parameter`)
     },
   })
+  const migrate = (): boolean => (plain as Subtree['given'])[ORIGIN]?.migrate?.(options.version ?? 1) === true
   const methods = {
     through: (node: object): Calls => callsOfNode.get(node) ?? refuse(UNKNOWN_NODE),
-    run: (name: string, input: unknown): unknown => runAlone(replicated, table, name, input),
+    run: (name: string, input: unknown): unknown => runAlone({ replicated, table, migrate }, name, input),
   }
   return Object.assign(plain, methods) as unknown as AnyMachine
 }
@@ -137,14 +139,20 @@ function extensionOf(machine: Machine, callsOfNode: WeakMap<object, Calls>): Sta
   }
 }
 
+interface LoneMachine extends Pick<Machine, 'replicated' | 'table'> {
+  /** Runs the migrations that haven't run, as a new cluster would, and returns whether there were any. */
+  migrate(): boolean
+}
+
 /** Runs a transaction without a node, through the same encodings as a call. */
-function runAlone(replicated: TransactionState, table: TransactionTable, name: string, input: unknown): unknown {
+function runAlone({ replicated, table, migrate }: LoneMachine, name: string, input: unknown): unknown {
   refuseNestedCall(name)
   if (!table.has(name)) refuse(`there is no transaction ${show(name)}: use ${oneOf(table.names)}`)
   if (replicated.listener !== null) {
     const text = '`run` would change the state of a running node outside the log'
     throw new RaftError('RAFT_LOCKED', `${text}: call the transaction with \`through\``)
   }
+  if (migrate()) replicated.isMigratedByRun = true
   const result = table.run(new Draft(replicated.state), name, encodeInput(name, input), null)
   if (result.kind === 'threw') throw transactionErrorOf(JSON.parse(result.value))
   if (result.kind !== 'returned') throw new RaftError('RAFT_TOO_LARGE', visitedTooMuch(name).message)

@@ -47,6 +47,8 @@ export class TransactionState {
   listener: OutcomeListener | null = null
   /** The index of the last batch that wasn't void. It isn't replicated. */
   appliedAt: LogIndex = 0
+  /** Set once `run` has migrated the state. A node that replayed the log on it would skip those migrations. */
+  isMigratedByRun = false
 
   constructor(state: object, fields: TopLevelFields) {
     this.state = state

@@ -1,9 +1,9 @@
 // What `createStateMachine` and a node's start refuse for transactions, and `run` for unit tests.
-import { bytesCodec, type Codec, combine, jsonCodec, TransactionError } from 'helios-raft'
+import { bytesCodec, type Codec, combine, createStateMachine, jsonCodec, TransactionError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { errorOf } from '../../support/test-cluster.js'
 import { Cluster } from './cluster.js'
-import { add, counter } from './counter.js'
+import { add, counter, type CounterState } from './counter.js'
 
 const refusal = (code: string, message: RegExp) =>
   expect.objectContaining({ code, message: expect.stringMatching(message) })
@@ -92,5 +92,22 @@ describe('run', () => {
     })
     await cluster.restart('b', counter())
     await cluster.expectEverywhere({ count: 5 })
+  })
+
+  it('it finds the state that a new cluster has after its migrations', () => {
+    const machine = createStateMachine({
+      initialState: { count: 1, rows: new Map() } as CounterState,
+      version: 2,
+      migrations: { 2: (state) => void (state.count *= 100) },
+      transactions: { add },
+    })
+    expect([machine.run('add', 1), machine.run('add', 1)]).toEqual([101, 102])
+  })
+
+  it('a node refuses a state that it has migrated, because the log would never migrate it', async () => {
+    const machine = counter({}, { version: 2, migrations: { 2: (state: CounterState) => add(state, 1) } })
+    machine.run('add', 1)
+    const error = await errorOf(new Cluster().boot('a', machine))
+    expect(error).toEqual(refusal('RAFT_INVALID_OPTION', /`run` has migrated.*new state machine/))
   })
 })
