@@ -31,7 +31,8 @@ export type TransactionCalls<Table> = {
     : never
 }
 
-type InputOf<Input extends readonly unknown[]> = Input extends readonly [] ? [input?: undefined] : Input
+/** Further parameters get no value, because a call's second argument is its options. */
+type InputOf<Input extends readonly unknown[]> = [] extends Input ? [input?: Input[0]] : [input: Input[0]]
 
 /** Options of `createStateMachine` with transactions. */
 export interface TransactionStateMachineOptions<State extends object, Table, Command = never, Result = unknown>
@@ -71,8 +72,13 @@ export interface TransactionStateMachineOptions<State extends object, Table, Com
 }
 
 /** What `createStateMachine` returns for `transactions`. */
-export interface TransactionStateMachine<State extends object, Table, Command = never, Result = unknown>
-  extends PlainStateMachine<State, Command, Result> {
+export interface TransactionStateMachine<
+  State extends object,
+  Table,
+  // With `never`, it wouldn't be an `AnyStateMachine`, which `combine` and `openCluster` need.
+  Command = 'without `apply`, call the transactions with `through`',
+  Result = unknown,
+> extends PlainStateMachine<State, Command, Result> {
   /**
    * Returns the calls of the transactions on a node. A call works on any member, and resolves once a majority has its
    * effects on disk and this node has applied them. Calls on one node take effect in call order, as long as none fails.
