@@ -3,6 +3,7 @@
 import { combine, jsonCodec, type StateMachine } from 'helios-raft'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { ProcessCluster } from '../cluster/process-cluster.js'
+import { collect, joined, stream } from '../node/backup-helpers.js'
 import { type Calls, Cluster, IDS, PATIENT, track } from './cluster.js'
 import { counter, type CounterState, plainCounter } from './counter.js'
 
@@ -126,24 +127,16 @@ describe('combine', () => {
   })
 
   it("another part's failed restore leaves the state and the keys as they were", async () => {
-    const program = () => combine({ x: counter(), z: plainCounter() })
-    const cluster = await Cluster.start(program)
-    await addTo(cluster, 'b', 'x', 1, { idempotencyKey: 'k' })
-    await cluster.compact('a')
-    await addTo(cluster, 'b', 'x', 1, { idempotencyKey: 'l' })
-    const failing = plainCounter()
-    const { restore } = failing
-    let restoreCount = 0
-    failing.restore = (...args: unknown[]) =>
-      ++restoreCount === 1 ? Promise.reject(new Error('no')) : restore(...args)
-    await cluster.restart('c', combine({ x: counter(), z: failing }))
-    const machine = cluster.machine('c')
-    const meta = await cluster.storages.get('a')!.snapshotStore.latest()
-    const empty = program()
-    await expect(machine.restore(empty.snapshot({ version: 1 } as never), meta)).rejects.toThrow('no')
-    await cluster.lead('c')
-    expect(await addTo(cluster, 'c', 'x', 1, { idempotencyKey: 'l' })).toBe(2)
-    await cluster.compare()
+    const failing = () => Object.assign(plainCounter(), { restore: () => Promise.reject(new Error('no restore')) })
+    const cluster = await Cluster.start(() => combine({ x: counter(), z: failing() }), { ids: ['a'] })
+    const machine = cluster.machine('a')
+    await cluster.settled(cluster.node('a').propose({ part: 'z', command: 1 }))
+    await addTo(cluster, 'a', 'x', 1, { idempotencyKey: 'k' })
+    const meta = await cluster.settled(cluster.node('a').takeSnapshot())
+    const older = joined(await collect(await machine.snapshot({ ...meta, version: machine.version })))
+    await addTo(cluster, 'a', 'x', 1, { idempotencyKey: 'l' })
+    await expect(machine.restore(stream(older), meta)).rejects.toThrow('no restore')
+    expect(await addTo(cluster, 'a', 'x', 1, { idempotencyKey: 'l' })).toBe(2)
     await expectCounts(cluster, { x: 2 })
   })
 })

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { errorOf } from '../../support/test-cluster.js'
 import { Cluster, ELECTION_MS, IDS, PATIENT, track } from './cluster.js'
-import { counter } from './counter.js'
+import { add, counter, type CounterState } from './counter.js'
 
 /** Returns a cluster that has agreed on a count of 1, in which one member then has a wrong one. */
 async function damaged(id: string, options: object = {}): Promise<Cluster> {
@@ -27,10 +27,13 @@ describe.each([
   // Hazard: H137
   it("a damaged follower's sent calls are unknown, take effect once, and only it stops", async () => {
     const cluster = await damaged('b', options)
-    const { put, add } = cluster.calls('b')
-    const calls = [put!([1, 1], PATIENT), add!(1, PATIENT), put!([2, 2], PATIENT)].map(track)
+    const onB = cluster.calls('b')
+    // It gets the batch together with the next term's first one, which otherwise proves that a call had no effect.
+    cluster.isLost = (_, __, to) => to === 'b'
+    const calls = [onB.put!([1, 1], PATIENT), onB.add!(1, PATIENT), onB.put!([2, 2], PATIENT)].map(track)
     await cluster.until(() => cluster.machine('c').state.count === 2)
     await cluster.lead('c')
+    cluster.heal()
     expect(await cluster.endings(...calls)).toEqual([undefined, 'RAFT_DIVERGED unknown', 'RAFT_DIVERGED unknown'])
     await expectOutvoted(cluster, 'b')
     expect(await cluster.call('a', 'add', 0)).toBe(2)
@@ -57,16 +60,18 @@ it('a member that has skipped refuses calls and reads for as long as no majority
   expect(cluster.machine('a').state.count).toBe(2)
 })
 
-it("a call that follows a damaged leader's skipped batch is never acknowledged by a healthy member", async () => {
-  const cluster = await damaged('a')
-  const calls = []
-  for (let count = 0; count < 10; count++) {
-    calls.push(track(cluster.calls('b').add!(1, PATIENT)))
-    await cluster.clock.run(1)
-  }
-  for (const ending of await cluster.endings(...calls)) expect(ending).toMatch(/^RAFT_DIVERGED/)
+it("a damaged leader's later batches are void on the members that have skipped one", async () => {
+  const cluster = await damaged('a', {
+    transactions: { add, copy: (state: CounterState) => (state.copy = state.count) },
+  })
+  cluster.isLost = ({ type }) => type.startsWith('digest')
+  const calls = [track(cluster.calls('a').add!(1))]
+  await cluster.clock.run(0)
+  calls.push(track(cluster.calls('a').copy!()))
+  expect(await cluster.endings(...calls)).toEqual([501, 501])
+  cluster.heal()
   await expectOutvoted(cluster, 'a')
-  await cluster.expectEverywhere({ count: 1 })
+  await cluster.expectEverywhere([1, undefined], ({ state }) => [state.count, state.copy])
 })
 
 it('a key whose call the majority has skipped is free for the retry', async () => {

@@ -177,7 +177,6 @@ describe('a change of leader', () => {
     cluster.delaysOf = (message) => (isChannelMessage(message) ? [2 * ELECTION_MS] : [1])
     const call = track(cluster.calls('b').add!(1, PATIENT))
     await cluster.clock.run(5)
-    cluster.delaysOf = () => [1]
     await cluster.lead('b')
     expect(await cluster.endings(call)).toEqual([1])
     await cluster.lead('a')
