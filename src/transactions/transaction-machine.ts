@@ -19,10 +19,16 @@ import { TopLevelFields } from './state/top-level-fields.js'
 import { TransactionState } from './state/transaction-state.js'
 import { transactionErrorOf } from './transaction-error.js'
 import type { TransactionOptions, Transactions, TransactionStateMachine } from './types.js'
+import { asMisuse } from './values/misuse.js'
 import { decodeValue } from './values/value-text.js'
 
 type AnyMachine = TransactionStateMachine<object, Transactions<object>, unknown, unknown>
 type Calls = Readonly<Record<string, (input: unknown, options?: TransactionOptions) => Promise<unknown>>>
+
+/** What the test tools find at a state machine's `ORIGIN`. */
+export interface MachineOrigin extends AttachableOrigin {
+  readonly machine: Machine
+}
 
 /** @throws RaftError RAFT_INVALID_OPTION */
 export function createTransactionMachine(options: AnyOptions): AnyMachine {
@@ -44,7 +50,7 @@ export function createTransactionMachine(options: AnyOptions): AnyMachine {
     get() {
       if (table.running === null) return state
       // A change through it would reach only the leader, and a read would miss the batch's earlier calls.
-      throw new TypeError(`${table.running} used the \`state\` of its state machine: use its first parameter`)
+      throw asMisuse(new TypeError(`${table.running} used the \`state\` of its state machine: use its first parameter`))
     },
   })
   const migrate = (): boolean => (plain as Subtree['given'])[ORIGIN]?.migrate?.(options.version ?? 1) === true
@@ -109,9 +115,10 @@ function refuseBefore(since: number, version: number): never {
   )
 }
 
-function extensionOf(machine: Machine, callsOfNode: WeakMap<object, Calls>): StateExtension & AttachableOrigin {
+function extensionOf(machine: Machine, callsOfNode: WeakMap<object, Calls>): StateExtension & MachineOrigin {
   const { replicated, table } = machine
   return {
+    machine,
     get unsetFields() {
       return replicated.fields.unset
     },

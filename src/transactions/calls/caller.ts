@@ -45,6 +45,11 @@ export class Caller implements OutcomeListener, CallOwner {
     this.#sender = new RequestSender(node, host, { id: this.id, pending: this.#pending })
   }
 
+  /** The number of the latest call, by which the simulator finds it in the log. */
+  get lastNumber(): number {
+    return this.#lastNumber
+  }
+
   /** @throws RaftError RAFT_OVERLOADED, RAFT_VERSION */
   call(given: CallArguments, options: ResolvedCallOptions): Promise<unknown> {
     if (this.#pending.size >= MAX_CALLS || this.#inputLength + given.input.length > MAX_INPUT_LENGTH) {

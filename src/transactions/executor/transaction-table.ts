@@ -2,6 +2,7 @@
 import { processWide } from '../../base/process-wide.js'
 import type { Draft } from '../effects/draft.js'
 import type { Transactions } from '../types.js'
+import { asMisuse } from '../values/misuse.js'
 import { decodeValue } from '../values/value-text.js'
 import { createTimeLimit, TIMED_OUT, type TimeLimit } from './time-limit.js'
 
@@ -13,7 +14,7 @@ const current = processWide('running-transaction', () => ({ name: null as string
 /** @throws TypeError inside a transaction, whose call could run more than once, and couldn't be awaited */
 export function refuseNestedCall(name: string): void {
   if (current.name === null) return
-  throw new TypeError(`${current.name} called ${name} through the state machine: call its function instead`)
+  throw asMisuse(new TypeError(`${current.name} called ${name} through the state machine: call its function instead`))
 }
 
 export class TransactionTable {

@@ -4,6 +4,7 @@ import { isObject, isPromise, withArticle } from '../../base/values.js'
 import { classOf, type Kind, kindOfObject } from '../../node/application/plain-data.js'
 import { isLongPlainArray } from '../../state-machines/long-arrays.js'
 import { findLostProperty } from '../../state-machines/state-table.js'
+import { asMisuse } from './misuse.js'
 
 /** The kinds of objects that can be stored. */
 export type StorableKind = Exclude<Kind, 'KeyedArray'>
@@ -44,5 +45,5 @@ export function refuseValue(value: unknown): never {
 }
 
 function refuse(what: string, advice: string = USE_PLAIN_DATA): never {
-  throw new TypeError(`transactions can't replicate ${what}: ${advice}`)
+  throw asMisuse(new TypeError(`transactions can't replicate ${what}: ${advice}`))
 }

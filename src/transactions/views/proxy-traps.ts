@@ -1,8 +1,9 @@
 // What the proxies of plain objects and of arrays have in common: they refuse whatever effects can't express.
+import { asMisuse } from '../values/misuse.js'
 
 /** Throws the TypeError for an operation on a view. */
 export function refuseOperation(operation: string, advice: string): never {
-  throw new TypeError(`a transaction can't ${operation}: ${advice}`)
+  throw asMisuse(new TypeError(`a transaction can't ${operation}: ${advice}`))
 }
 
 export function refuseNewPrototype(): never {

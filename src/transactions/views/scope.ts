@@ -1,5 +1,6 @@
 // The views of one transaction. They are copy-on-write: nothing here changes the state, so nothing is ever undone, and
 // a transaction can be stopped at any instruction. An object has one view, however it is reached.
+import { asMisuse } from '../values/misuse.js'
 import { refuseValue } from '../values/storable.js'
 import { createArrayView } from './array-view.js'
 import { createMapView, createSetView } from './collection-views.js'
@@ -87,5 +88,7 @@ export class Scope implements HandleScope {
 }
 
 function escapedViewError(): TypeError {
-  return new TypeError('the state was used after its transaction had ended: return the value, or keep a copy of it')
+  return asMisuse(
+    new TypeError('the state was used after its transaction had ended: return the value, or keep a copy of it'),
+  )
 }
