@@ -1,6 +1,7 @@
 // `helios-raft/testing`: the project's own test tools, for testing applications built on it.
 export type { ClusterOptions, ClusterShape, Fault, FaultKind, FaultPlan } from './cluster/fault-plan.js'
 export type { Action, SimulationOptions, SimulationReport, WorkloadStep } from './simulate/report.js'
+export type { CallAction, CallArbitraries, CallOf, GeneratedCall } from './base/calls.js'
 export { SimulationFailure } from './simulate/failure.js'
 export type { AnyStateMachine, CommandOf, ResultOf } from '../interfaces/state-machine-types.js'
 export type { Operation } from './linearizability/operation.js'

@@ -14,6 +14,7 @@ import { diskOfParts, type NamedDiskStates } from '../../node/states-on-disk/fin
 import { isThenable } from '../../base/promises.js'
 import { partVersionsOf } from '../../node/replicated/part-versions.js'
 import { print } from '../states/difference.js'
+import { batchIn, describeBatch, layersOf } from '../states/transactions.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import { copyResult } from '../../node/application/copy-result.js'
@@ -92,7 +93,8 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     if (this.#last === null) return 'none'
     const { command, version } = this.#last
     const parts = partVersionsOf(this.#options.inner, version).map(({ name, inForce }) => `${inForce} of '${name}'`)
-    return `${print(command)} at version ${parts.join(', ') || version}`
+    const batch = layersOf(this.#options.inner).length > 0 ? batchIn(command) : null
+    return `${batch === null ? print(command) : describeBatch(batch)} at version ${parts.join(', ') || version}`
   }
 
   readonly apply = (command: Command, context: ApplyContext): Result | Promise<Result> => {

@@ -61,6 +61,8 @@ export type Check =
   | 'same-results'
   | 'same-states'
   | 'user-invariant'
+  /** A transaction is asynchronous, stores what can't be replicated, or changes the state from outside. */
+  | 'transaction-mistake'
   /** A snapshot does not match its metadata or the applied entries. */
   | 'snapshot-place'
   /** A log discarded entries that no durable snapshot covers. */

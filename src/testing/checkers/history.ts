@@ -20,7 +20,8 @@ interface CallStart {
   readonly commands: readonly Uint8Array[]
   readonly isRead: boolean
   /**
-   * Whether the call uses a session, which wraps its commands and answers a duplicate with the first result.
+   * Whether the call uses a session, which wraps its commands and answers a duplicate with the first result. Also set for
+   * the call of a transaction, which has no command of its own.
    * @defaultValue false
    */
   readonly isOnce?: boolean | undefined
@@ -169,6 +170,16 @@ export class History {
     })
   }
 
+  /** Records the outcome of a transaction, which `CallLog` checks. One that threw had no effect, and counts as rejected. */
+  called(record: CallRecord, answer: { index: LogIndex; value: unknown; hasReturned: boolean }, nowMs: number): void {
+    const { index, value, hasReturned } = answer
+    if (!this.#settle(record, hasReturned ? 'ok' : 'rejected', nowMs)) return
+    if (hasReturned) record.output = [value]
+    else if (isRaftError(value)) record.errorCode = value.code
+    record.indexes.push(index)
+    this.#knownIndex = Math.max(this.#knownIndex, index)
+  }
+
   /** Records and checks a read that returned the state at `index`. */
   read(record: CallRecord, answer: { index: LogIndex; value: unknown; isLinearizable: boolean }, nowMs: number): void {
     if (!this.#settle(record, 'ok', nowMs)) return
@@ -215,13 +226,16 @@ export class History {
     })
   }
 
-  /** Compares every call with the committed log at the end of the run. */
-  checkOutcomes(): void {
+  /**
+   * Compares every call with the committed log at the end of the run.
+   * @param isBatch - whether an entry's data is a batch of transactions, which a leader proposes by itself
+   */
+  checkOutcomes(isBatch: (data: Uint8Array) => boolean = () => false): void {
     for (const record of this.#records) {
       if (record.outcome === 'open') this.#fail('call-settles', record, 'it never settled')
     }
     this.#checkPositions()
-    this.#checkCounts()
+    this.#checkCounts(isBatch)
     this.#checkCallOrder()
   }
 
@@ -252,8 +266,8 @@ export class History {
    * Checks that each command appears in the log as often as its outcome allows: never if it was rejected or not sent,
    * and never twice (H36, H37).
    */
-  #checkCounts(): void {
-    const counts = countCommands(this.#invariants.committed)
+  #checkCounts(isBatch: (data: Uint8Array) => boolean): void {
+    const counts = countCommands(this.#invariants.committed, isBatch)
     const bounds = new Map<string, { least: number; most: number }>()
     for (const { commands, outcome, isOnce } of this.#records) {
       if (isOnce === true) continue
@@ -301,7 +315,7 @@ export class History {
   }
 
   #fail(check: Check, record: CallRecord, problem: string): void {
-    const kind = record.isRead ? 'read' : record.commands.length === 1 ? 'propose' : 'proposeMany'
+    const kind = record.isRead ? 'read' : (['transaction', 'propose'][record.commands.length] ?? 'proposeMany')
     this.#invariants.fail(
       check,
       `call ${record.number} (${kind} of client ${record.client} on ${record.node}): ${problem}`,
@@ -309,10 +323,10 @@ export class History {
   }
 }
 
-function countCommands(committed: CommittedLog): Map<string, number> {
+function countCommands(committed: CommittedLog, isBatch: (data: Uint8Array) => boolean): Map<string, number> {
   const counts = new Map<string, number>()
   for (const { entry } of committed.entries) {
-    if (entry.type !== 'command') continue
+    if (entry.type !== 'command' || isBatch(entry.data)) continue
     const key = keyOf(entry.data)
     counts.set(key, (counts.get(key) ?? 0) + 1)
   }

@@ -2,13 +2,26 @@
 import { checkGivenKeys, checkObject } from '../../base/option-checks.js'
 import type { Action, WorkloadStep } from '../simulate/report.js'
 import { generatedWorkloads } from '../simulate/simulation-options.js'
+import {
+  arbCall,
+  type CallAction,
+  checkCommandOrCalls,
+  type GeneratedCall,
+  type NamedArbitraries,
+  namedArbitrariesOf,
+} from '../base/calls.js'
 import { checkIntegerOption, DEFAULT_DURATION_MS } from '../base/constraints.js'
 import { type Arbitrary, checkArbitrary, type FastCheck, fastCheckFor } from '../base/fast-check.js'
 
 /** Options of `arbWorkload`. */
-export interface WorkloadConstraints<Command, Query = never> {
-  /** Generates the commands. */
-  command: Arbitrary<Command>
+export interface WorkloadConstraints<Command, Query = never, Calls = Record<never, never>> {
+  /** Generates the commands. @defaultValue none, which needs `calls` */
+  command?: Arbitrary<Command> | undefined
+  /**
+   * Generates the inputs of transactions, by name, as in `testStateMachine`. Half of the calls get an idempotency key.
+   * @defaultValue none
+   */
+  calls?: Calls | undefined
   /**
    * Generates the queries of reads; without it there are no reads. If set, `simulate` needs its `query` option to
    * answer them.
@@ -26,17 +39,18 @@ export interface WorkloadConstraints<Command, Query = never> {
 const DEFAULTS = Object.freeze({ clients: 3, maxSteps: 30 })
 
 /**
- * Generates workloads for `simulate`: proposals and reads, ordered by time, on any node or on the leader.
+ * Generates workloads for `simulate`: proposals, calls and reads, ordered by time, on any node or on the leader.
  *
  * @throws RaftError RAFT_INVALID_OPTION if a constraint is invalid, or fast-check is not installed
  */
-export function arbWorkload<Command, Query = never>(
-  options: WorkloadConstraints<Command, Query>,
-): Arbitrary<readonly WorkloadStep<Command, Query>[]> {
+export function arbWorkload<Command = never, Query = never, Calls extends object = Record<never, never>>(
+  options: WorkloadConstraints<Command, Query, Calls>,
+): Arbitrary<readonly WorkloadStep<Command, Query, GeneratedCall<Calls>>[]> {
   const fc = fastCheckFor('arbWorkload')
   checkObject('the argument of arbWorkload', options, 'an object, { command: fc.… }')
-  checkGivenKeys(options, ['command', 'query', 'clients', 'maxSteps', 'durationMs'], 'option of arbWorkload')
-  checkArbitrary('command', options.command)
+  checkGivenKeys(options, ['command', 'calls', 'query', 'clients', 'maxSteps', 'durationMs'], 'option of arbWorkload')
+  const calls = namedArbitrariesOf(options.calls ?? {})
+  checkCommandOrCalls(options.command, calls)
   if (options.query !== undefined) checkArbitrary('query', options.query)
   const clients = checkIntegerOption('clients', options.clients ?? DEFAULTS.clients, { min: 1 })
   const maxSteps = checkIntegerOption('maxSteps', options.maxSteps ?? DEFAULTS.maxSteps, { min: 0 })
@@ -48,24 +62,49 @@ export function arbWorkload<Command, Query = never>(
       // List `any` first so that fast-check shrinks towards it. Unlike `leader`, it selects a node even before the
       // first election, so the step's time can shrink to 0.
       on: fc.constantFrom<('any' | 'leader')[]>('any', 'leader'),
-      action: arbAction(fc, options),
+      action: arbAction(fc, options, calls),
     },
     { noNullPrototype: true },
   )
-  return fc.array(step, { maxLength: maxSteps }).map((steps) => {
+  return fc.array(step, { maxLength: maxSteps }).map((drawn) => {
+    const steps = drawn.toSorted((a, b) => a.atMs - b.atMs).map(withOwnKey)
     generatedWorkloads.add(steps)
-    return steps.sort((a, b) => a.atMs - b.atMs)
+    return steps as unknown as readonly WorkloadStep<Command, Query, GeneratedCall<Calls>>[]
   })
 }
 
 function arbAction<Command, Query>(
   fc: FastCheck,
-  { command, query }: WorkloadConstraints<Command, Query>,
-): Arbitrary<Action<Command, Query>> {
-  const propose = command.map((value): Action<Command, Query> => ({ type: 'propose', command: value }))
-  if (query === undefined) return propose
+  { command, query }: WorkloadConstraints<Command, Query, unknown>,
+  calls: NamedArbitraries,
+): Arbitrary<Action<Command, Query, CallAction>> {
+  const write = arbWrite<Command, Query>(fc, command, calls)
+  if (query === undefined) return write
   const read = fc
     .tuple(query, fc.constantFrom('linearizable' as const, 'local' as const))
     .map(([value, consistency]): Action<Command, Query> => ({ type: 'read', query: value, consistency }))
-  return fc.oneof({ weight: 2, arbitrary: propose }, { weight: 1, arbitrary: read })
+  return fc.oneof({ weight: 2, arbitrary: write }, { weight: 1, arbitrary: read })
+}
+
+function arbWrite<Command, Query>(
+  fc: FastCheck,
+  command: Arbitrary<Command> | undefined,
+  calls: NamedArbitraries,
+): Arbitrary<Action<Command, Query, CallAction>> {
+  const propose = command?.map((value): Action<Command, Query> => ({ type: 'propose', command: value }))
+  if (propose !== undefined && calls.size === 0) return propose
+  const call = fc
+    .tuple(arbCall(fc, calls), fc.boolean())
+    .map(([action, hasKey]): CallAction => (hasKey ? { ...action, idempotencyKey: 'call' } : action))
+  return propose === undefined ? call : fc.oneof(propose, call)
+}
+
+/** Makes the idempotency key of a step differ from all others. */
+function withOwnKey<Command, Query>(
+  step: WorkloadStep<Command, Query, CallAction>,
+  at: number,
+): WorkloadStep<Command, Query, CallAction> {
+  const { action } = step
+  if (action.type !== 'call' || action.idempotencyKey === undefined) return step
+  return { ...step, action: { ...action, idempotencyKey: `${action.idempotencyKey}-${at + 1}` } }
 }

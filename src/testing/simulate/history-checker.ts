@@ -2,6 +2,7 @@
 // invocation and its return, in which the model gives the same results. Local reads are excluded, because they don't
 // guarantee linearizability.
 import { isRaftError, RaftError, textOf } from '../../base/errors.js'
+import type { CallAction } from '../base/calls.js'
 import type { Invariants } from '../checkers/invariants.js'
 import { checkLinearizability } from '../linearizability/check.js'
 import type { LinearizabilityModel, LinearizabilityResult } from '../linearizability/model.js'
@@ -13,11 +14,11 @@ const SEARCH_TIMEOUT_MS = 60_000
 
 /** Fails the run if the history is illegal, or if the search found no verdict in time. */
 export function checkHistory<Command, Query, Answer>(
-  model: LinearizabilityModel<unknown, Action<Command, Query>, Answer>,
-  history: readonly Operation<Action<Command, Query>, Answer>[],
+  model: LinearizabilityModel<unknown, Action<Command, Query, CallAction>, Answer>,
+  history: readonly Operation<Action<Command, Query, CallAction>, Answer>[],
   invariants: Invariants,
 ): void {
-  const ordered = history.filter(({ input }) => input.type === 'propose' || input.consistency !== 'local')
+  const ordered = history.filter(({ input }) => input.type !== 'read' || input.consistency !== 'local')
   const { verdict, failure } = check(model, ordered)
   if (verdict === 'illegal') invariants.fail('linearizability', failure?.text ?? 'the history is not linearizable')
   if (verdict === 'undecided') {

@@ -11,6 +11,7 @@ import type { ClusterShape } from '../cluster/fault-plan.js'
 import type { SimulatedProcess } from '../cluster/simulated-process.js'
 import { compareStates, type StateCheckResult, type MachineUnderTest } from '../states/find-fault.js'
 import { Replica } from '../states/replica.js'
+import { batchIn, layersOf } from '../states/transactions.js'
 
 /** Maximum number of commands proposed. */
 const MAX_COMMANDS = 100
@@ -127,11 +128,16 @@ class SnapshotScenario {
   #create(): AnyStateMachine {
     const replica = new Replica(this.#tried.create())
     const { stateMachine } = replica
+    const hasTransactions = layersOf(stateMachine).length > 0
     const bare: AnyStateMachine = {
       version: stateMachine.version,
       disk: stateMachine.disk,
       concurrentSnapshots: stateMachine.concurrentSnapshots,
-      apply: (command, context) => replica.applyIn(context, command),
+      apply: (command, context) => {
+        // A batch is void in any term but its own.
+        const batch = hasTransactions ? batchIn(command) : null
+        return replica.applyIn(batch === null ? context : { ...context, term: batch.term }, command)
+      },
       snapshot: (context) => stateMachine.snapshot(context) as unknown,
       restore: (chunks, meta) => {
         this.#restored.add(replica)

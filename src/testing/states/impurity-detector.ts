@@ -1,11 +1,20 @@
 // Detects whether code reads a clock, random numbers or a setting of its machine, and can mimic another machine. While
 // it runs, the global sources are replaced by equivalent ones that report their use. Other concurrent code, such as a
 // test runner, isn't reported, and sees only the other time zone. A source that was saved in a variable earlier, as in
-// `const now = Date.now`, isn't detected.
+// `const now = Date.now`, isn't detected. The same replacements give a transaction its simulated clock and randomness.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import nodeCrypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
+import {
+  type Simulate,
+  simulatedBytes,
+  simulatedFraction,
+  simulatedInteger,
+  type SimulatedSources,
+  simulatedTime,
+  simulatedUuid,
+} from './simulated-sources.js'
 
 /** Maps the description of each source that was read to its caller. The user's code takes precedence over a dependency. */
 export type Reads = Map<string, string>
@@ -18,6 +27,8 @@ interface Source {
   readonly what: string
   /** Returns what the function would on another machine. @defaultValue the same as here */
   readonly elsewhere?: (call: (...args: unknown[]) => unknown, args: unknown[], skewMs: number) => unknown
+  /** Returns what a transaction gets. @defaultValue the real value */
+  readonly simulate?: Simulate
   /** Whether a call with these arguments reads the source. @defaultValue every call does */
   readonly isRead?: (args: unknown[]) => boolean
 }
@@ -46,7 +57,13 @@ const LOCAL_TIME_NAMES = ['FullYear', 'Month', 'Date', 'Hours']
   .concat('getDay', 'getTimezoneOffset', 'toDateString')
 
 /** The random functions exported by `node:crypto`. */
-const CRYPTO_NAMES = ['randomBytes', 'randomInt', 'randomUUID', 'getRandomValues', 'randomFillSync'] as const
+const CRYPTO_FUNCTIONS: Readonly<Record<string, Simulate>> = {
+  randomBytes: simulatedBytes,
+  randomInt: simulatedInteger,
+  randomUUID: simulatedUuid,
+  getRandomValues: simulatedBytes,
+  randomFillSync: simulatedBytes,
+}
 
 /** Returns the methods whose result depends on more than their arguments. */
 function sources(): readonly Source[] {
@@ -59,15 +76,17 @@ function sources(): readonly Source[] {
     elsewhere: (call, args) => call(...Object.assign(args, { [at]: OTHER.locale })),
   })
   return [
-    { owner: Date, name: 'now', what: `${WALL_CLOCK} (Date.now)`, elsewhere: later },
-    { owner: performance, name: 'now', what: `${CLOCK} (performance.now)`, elsewhere: later },
+    { owner: Date, name: 'now', what: `${WALL_CLOCK} (Date.now)`, elsewhere: later, simulate: simulatedTime },
+    { owner: performance, name: 'now', what: `${CLOCK} (performance.now)`, elsewhere: later, simulate: simulatedTime },
     { owner: process, name: 'hrtime', what: `${CLOCK} (process.hrtime)` },
     { owner: process, name: 'uptime', what: `${CLOCK} (process.uptime)` },
     { owner: process.hrtime, name: 'bigint', what: `${CLOCK} (process.hrtime.bigint)` },
-    { owner: Math, name: 'random', what: `${CHANCE} (Math.random)` },
-    { owner: crypto, name: 'randomUUID', what: `${CHANCE} (crypto.randomUUID)` },
-    { owner: crypto, name: 'getRandomValues', what: `${CHANCE} (crypto.getRandomValues)` },
-    ...CRYPTO_NAMES.map((name) => ({ owner: nodeCrypto, name, what: `${CHANCE} (${name} of node:crypto)` })),
+    { owner: Math, name: 'random', what: `${CHANCE} (Math.random)`, simulate: simulatedFraction },
+    { owner: crypto, name: 'randomUUID', what: `${CHANCE} (crypto.randomUUID)`, simulate: simulatedUuid },
+    { owner: crypto, name: 'getRandomValues', what: `${CHANCE} (crypto.getRandomValues)`, simulate: simulatedBytes },
+    ...Object.entries(CRYPTO_FUNCTIONS).map(([name, simulate]) => {
+      return { owner: nodeCrypto, name, what: `${CHANCE} (${name} of node:crypto)`, simulate }
+    }),
     ...LOCAL_TIME_NAMES.map((name) => ({ owner: Date.prototype, name, what: `${TIME_ZONE} (${name})` })),
     ...['toLocaleString', 'toLocaleDateString', 'toLocaleTimeString'].map((name) => localized(Date.prototype, name)),
     localized(Number.prototype, 'toLocaleString'),
@@ -112,6 +131,8 @@ const readings = new AsyncLocalStorage<Reading>()
 /** Functions that restore the original clock and random functions; empty while those aren't patched. */
 let restorers: readonly (() => void)[] = []
 let watchCount = 0
+/** The sources of the transaction that is running; null if there is none. */
+let simulated: SimulatedSources | null = null
 /** The number of calls that need the other time zone, and the process's own. */
 const zone = { userCount: 0, own: process.env.TZ }
 
@@ -122,6 +143,16 @@ const zone = { userCount: 0, own: process.env.TZ }
  */
 export async function detectImpurity<T>(found: Reads | null, body: () => T | Promise<T>, skewMs = 0): Promise<T> {
   return withPatchedSources(async () => readings.run({ found, skewMs }, body))
+}
+
+/** Runs a transaction with these sources in place of the real ones. That has an effect only within `withPatchedSources`. */
+export function withSimulatedSources<T>(given: SimulatedSources, body: () => T): T {
+  simulated = given
+  try {
+    return body()
+  } finally {
+    simulated = null
+  }
 }
 
 /** Runs `body` in another time zone. That applies to the whole process, because nothing less is consistent. */
@@ -176,8 +207,9 @@ function callerOf(trap: CallableFunction): string {
   return CALLER_FRAME.exec(String(trace.stack))?.[1] ?? 'unknown code'
 }
 
-function replaceMethod({ owner, name, what, elsewhere, isRead }: Source): () => void {
+function replaceMethod({ owner, name, what, elsewhere, simulate, isRead }: Source): () => void {
   const apply = (original: Callable, self: unknown, args: unknown[]): unknown => {
+    if (simulated !== null && simulate !== undefined) return simulate(simulated, original.apply(self, args), args)
     const skewMs = isRead?.(args) === false ? 0 : recordUse(what, apply)
     return skewMs > 0 && elsewhere ? elsewhere(original.bind(self), args, skewMs) : original.apply(self, args)
   }
@@ -189,7 +221,7 @@ function replaceMethod({ owner, name, what, elsewhere, isRead }: Source): () => 
 function replaceDate(): () => void {
   const Original = Date
   const now = (call: string, trap: CallableFunction): number =>
-    new Original().getTime() + recordUse(`${WALL_CLOCK} (${call})`, trap)
+    simulated?.nowMs ?? new Original().getTime() + recordUse(`${WALL_CLOCK} (${call})`, trap)
   const construct = (target: DateConstructor, args: unknown[], newTarget: NewableFunction): object =>
     Reflect.construct(target, args.length > 0 ? args : [now('new Date()', construct)], newTarget) as object
   const apply = (): string => String(new Original(now('Date()', apply)))

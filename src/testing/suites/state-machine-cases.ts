@@ -14,6 +14,7 @@ import {
 } from '../states/impurity-detector.js'
 import { ContractViolation } from '../states/replica.js'
 import { ITEM, warnOnce } from '../states/warn-once.js'
+import { Call } from './state-machine-calls.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
 import { COVERAGE_CASES, HOOK_CASES } from './state-machine-hook-cases.js'
 import { type Invariant, invariantCase } from './state-machine-invariant.js'
@@ -29,6 +30,25 @@ const KEEPS_NOTHING = 'apply neither retains nor modifies its input'
 
 /** How many results are checked after each command. All are checked after the last. */
 const RECENT_RESULTS = 4
+
+/** Every case runs the transactions, but only this one names their contract. */
+const TRANSACTIONS_CASE = rule({
+  name: 'each transaction is synchronous, stores only plain data, and changes the state only through its parameter',
+  contract: 'only the leader runs a transaction, and the log carries what it changed through its first parameter',
+  input: (fixture) => fixture.longLog(),
+  body: async (fixture, log) => {
+    const replica = await fixture.create(MANUAL)
+    for (const command of log) {
+      try {
+        await replica.apply(command)
+      } catch (error) {
+        // The later cases have the right words for a mistake of `apply`.
+        if (command instanceof Call) throw error
+        return
+      }
+    }
+  },
+})
 
 const applying: readonly StateMachineCase[] = [
   // This case comes first because its failure message is the most helpful: it names the differing field of the user's
@@ -120,7 +140,8 @@ const applying: readonly StateMachineCase[] = [
  * Returns all StateMachine conformance cases. If one mistake fails several cases, the case with the clearest message comes
  * first.
  */
-export const stateMachineCases = (invariant: Invariant | null): readonly StateMachineCase[] => [
+export const stateMachineCases = (invariant: Invariant | null, hasCalls: boolean): readonly StateMachineCase[] => [
+  ...(hasCalls ? [TRANSACTIONS_CASE] : []),
   ...RESTART_CASES,
   ...applying,
   ...DISK_COMMIT_CASES,

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../base/errors.js'
 import { oneLine } from '../../base/values.js'
 import { withArrayChecks } from '../states/array-checks.js'
+import type { NamedArbitraries } from '../base/calls.js'
 import { type Arbitrary, type FastCheck, runProperty } from '../base/fast-check.js'
 import { type Contrast, digestDifferenceOf, type Pair, printPair } from '../states/difference.js'
 import { DIGEST_ADVICE, type TriedMachine } from '../states/find-fault.js'
@@ -13,6 +14,7 @@ import { LevelStateWatch } from '../states/level-state-watch.js'
 import { ContractViolation, type LoggedCommand } from '../states/replica.js'
 import { adviceOnBytes, snapshotDifferenceOf } from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'
+import { checkCalls } from './state-machine-calls.js'
 import {
   arbStepMs,
   arbUpgrades,
@@ -74,7 +76,10 @@ const MUST_BE: Contrast = (actual, expected) => `is ${actual}, it must be ${expe
 
 export interface FixtureOptions extends InstanceOptions {
   readonly fc: FastCheck
+  /** Generates the commands, and the calls of transactions. */
   readonly command: Arbitrary<unknown>
+  /** The option `calls`; null if it wasn't given. */
+  readonly calls: NamedArbitraries | null
   /**
    * Returns the value by which state machines are compared. If this is null, their snapshots are compared byte by byte.
    */
@@ -152,7 +157,10 @@ export class StateMachineFixture {
   }
 
   traits(): Promise<Traits> {
-    this.#traits ??= findTraits(this.#options)
+    this.#traits ??= findTraits(this.#options).then((traits) => {
+      checkCalls(this.#options.calls, traits.transactions)
+      return traits
+    })
     return this.#traits
   }
 
@@ -309,7 +317,9 @@ export class StateMachineFixture {
     const { value, upgrades = [], stepMs } = counterexample?.[0] ?? {}
     // A clock that can't be patched fails whichever case is running when it ticks.
     const examples = counterexample === null ? [] : [counterexample]
-    const repeated = await runProperty(fc, newProperty(), { examples, numRuns: 1, endOnFailure: true })
+    const repeated = await withPatchedSources(() =>
+      runProperty(fc, newProperty(), { examples, numRuns: 1, endOnFailure: true }),
+    )
     const lines = [
       textOf(errorInstance),
       ...(repeated.failed ? [] : [NOT_REPEATABLE]),

@@ -90,10 +90,10 @@ export class History {
 
   /** Proposes a command on a state machine that is at `position`, unless another has already done so there. */
   propose(machine: Machine, position: Position, command: unknown): Proposal {
-    const { version, upgrades, commandCount, proposals } = position
+    const { index, version, upgrades, commandCount, proposals } = position
     const isCounted = supportedVersion(upgrades, commandCount) >= declaredVersionOf(machine)
     return proposals.getOrInsertComputed(command, () =>
-      this.#proposer.propose(machine, command, { version, isCounted }),
+      this.#proposer.propose(machine, command, { context: this.contextOf({ index: index + 1, version }), isCounted }),
     )
   }
 

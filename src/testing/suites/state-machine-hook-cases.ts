@@ -5,7 +5,13 @@ import { textOf } from '../../base/errors.js'
 import { MAX_DIGEST_LENGTH } from '../../node/digests/state-summary.js'
 import { kindOf } from '../../base/values.js'
 import { type Contrast, type Pair, print } from '../states/difference.js'
-import { hasSameBytes, inPart, snapshotDifferenceOf, splitSnapshot } from '../states/snapshot-difference.js'
+import {
+  differOnlyInRecords,
+  hasSameBytes,
+  inPart,
+  snapshotDifferenceOf,
+  splitSnapshot,
+} from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'
 import { concat, type Replica } from './state-machine-replica.js'
 import { type Fixture, rule, type StateMachineCase } from './state-machine-rule.js'
@@ -120,6 +126,8 @@ async function missedDifference(snapshots: Pair<Uint8Array>, paths: readonly str
     const one = parts.get(path)?.bytes
     const other = others.get(path)?.bytes
     if (one === undefined || other === undefined || hasSameBytes(one, other)) continue
+    // Nodes compare the records of transactions by themselves, and `digest` can't read them.
+    if (await differOnlyInRecords([one, other])) continue
     return inPart(path, (await snapshotDifferenceOf('the snapshot', [one, other], IN_TWO_STATES)) ?? '')
   }
   return null

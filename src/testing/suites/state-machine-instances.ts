@@ -12,6 +12,7 @@ import { kindOf } from '../../base/values.js'
 import { findIgnoredDisks, type IgnoredDisk } from '../states/ignored-disks.js'
 import { isLevelState, type LevelStateWatch } from '../states/level-state-watch.js'
 import { partsByPath } from '../states/parts.js'
+import { transactionsOf } from '../states/transactions.js'
 import { DiskDriver } from './state-machine-disks.js'
 
 export type Machine = StateMachine<unknown, unknown, SnapshotData>
@@ -42,6 +43,8 @@ export interface Traits {
   readonly pathsWithDigest: readonly string[]
   /** The paths of the parts without a `disk`. */
   readonly pathsInMemory: readonly string[]
+  /** The paths of the transactions, such as `bank/transfer`. */
+  readonly transactions: readonly string[]
   readonly newestVersion: number
   /** The older versions that runs upgrade from, newest first. */
   readonly olderVersions: readonly number[]
@@ -189,6 +192,7 @@ async function traitsOf(instance: Instance): Promise<Traits> {
     hasBeforePropose: parts.some(([, part]) => part.beforePropose !== undefined),
     pathsWithDigest: parts.filter(([, part]) => part.digest !== undefined).map(([path]) => path),
     pathsInMemory: parts.filter(([, part]) => part.disk === undefined).map(([path]) => path),
+    transactions: [...transactionsOf(stateMachine).keys()],
     newestVersion,
     olderVersions: isCombined ? combinedVersions : versionsBelow(newestVersion),
   }

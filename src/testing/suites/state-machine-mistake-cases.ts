@@ -1,7 +1,7 @@
 // Cases of testStateMachine for ordinary JavaScript mistakes. They only warn, because every node makes such a mistake
 // alike, or because correct code can show the same signs.
 import { isDeepStrictEqual } from 'node:util'
-import { ORIGIN } from '../../node/application/machine-tree.js'
+import { ORIGIN, type Subtree } from '../../node/application/machine-tree.js'
 import { isMap } from '../../base/values.js'
 import { type Pair, print, Printed } from '../states/difference.js'
 import { findLikelyMistakes } from '../states/likely-mistakes.js'
@@ -112,7 +112,7 @@ function looksLikeNewState(result: ReadonlyMap<unknown, unknown>, fields: readon
   return fields.every(([key]) => result.has(key)) && fields.some(([key, value]) => !isAlike(result.get(key), value))
 }
 
-/** Returns the field `state`, without invoking a getter. */
+/** Returns the field `state`, without invoking a getter. With transactions, that property is one. */
 function stateOf(part: unknown): unknown {
-  return Object.getOwnPropertyDescriptor(part, 'state')?.value
+  return Object.getOwnPropertyDescriptor(part, 'state')?.value ?? (part as Subtree['given'])[ORIGIN]?.state
 }

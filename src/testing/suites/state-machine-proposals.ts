@@ -1,14 +1,18 @@
 // Turns the generated commands of testStateMachine into log entries, as the node that proposes them does: through
-// `beforePropose`, `addsData` and the codec. It warns if too few of them reach the log.
+// `beforePropose`, `addsData` and the codec. A call of a transaction becomes a batch first. It warns if too few of them reach the log.
 import { msgpackCodec } from '../../codec/msgpack.js'
-import { RaftError, textOf } from '../../base/errors.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
 import type { Codec } from '../../interfaces/codec.js'
+import type { ApplyContext } from '../../interfaces/state-machine.js'
+import { SAMPLE_BATCH } from '../../transactions/state/batch-format.js'
 import { encoderOf } from '../../node/proposals/encoder.js'
 import { NODE_RULES } from '../../node/rules/node-rules.js'
 import { isPlainObject } from '../../base/values.js'
 import { print } from '../states/difference.js'
 import { nameOfPart } from '../states/parts.js'
+import { transactionsOf } from '../states/transactions.js'
 import { warnOnce } from '../states/warn-once.js'
+import { addressed, batchOf, Call } from './state-machine-calls.js'
 import type { Machine } from './state-machine-instances.js'
 import { BeforeProposeMistake, prepareCommand } from '../../node/application/before-propose.js'
 import { callAddsData, checkAddsData } from '../../node/application/reserved-names.js'
@@ -25,6 +29,13 @@ export interface Proposal {
   readonly decode: (() => unknown) | null
   /** Returns a copy of an accepted command as it was before it was encoded. */
   readonly original?: () => unknown
+}
+
+interface ProposeOptions {
+  /** The context of the entry that the command would get. */
+  readonly context: ApplyContext
+  /** False before an upgrade, when new commands are rightly refused. */
+  readonly isCounted: boolean
 }
 
 interface Tally {
@@ -52,14 +63,11 @@ export class Proposer {
 
   /**
    * Proposes a command on one replica.
-   * @param isCounted - false before an upgrade, when new commands are rightly refused
    * @throws if `addsData` does, if `beforePropose` returns no command, or if the accepted command can't be encoded
    */
-  propose(
-    machine: Machine,
-    generated: unknown,
-    { version, isCounted }: { readonly version: number; readonly isCounted: boolean },
-  ): Proposal {
+  propose(machine: Machine, generated: unknown, { context, isCounted }: ProposeOptions): Proposal {
+    if (generated instanceof Call) return this.#proposeCall(machine, generated, context)
+    const { version = 1 } = context
     const command = copyOf(generated)
     const tally = isCounted ? this.#tallyOf(machine, command) : newTally()
     tally.proposedCount += 1
@@ -98,6 +106,24 @@ export class Proposer {
       )
     }
     return warnings
+  }
+
+  #proposeCall(machine: Machine, call: Call, context: ApplyContext): Proposal {
+    const { version = 1 } = context
+    const found = transactionsOf(machine).get(call.transaction)
+    // The previous release may lack the transaction.
+    if (found === undefined) return { decode: null }
+    try {
+      prepareCommand(machine, addressed(SAMPLE_BATCH, found.layer), { version })
+    } catch (error) {
+      if (isRaftError(error, 'RAFT_VERSION')) return { decode: null }
+      throw error
+    }
+    const batch = batchOf(machine, call, found, context)
+    if (batch === null) return { decode: null }
+    const prepared = prepareCommand(machine, addressed(batch, found.layer), { version })
+    const decode = this.#decoderOf(prepared, call)
+    return { decode, original: decode }
   }
 
   #tallyOf(machine: Machine, command: unknown): Tally {

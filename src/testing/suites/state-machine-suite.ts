@@ -5,18 +5,30 @@ import { checkFunction, checkGivenKeys, checkObject, refuse, show } from '../../
 import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 import { type Run, checkSuite, runCases } from './conformance.js'
+import { type CallArbitraries, checkCommandOrCalls, namedArbitrariesOf } from '../base/calls.js'
 import { checkIntegerOption } from '../base/constraints.js'
-import { type Arbitrary, checkArbitrary, fastCheckFor } from '../base/fast-check.js'
+import { type Arbitrary, fastCheckFor } from '../base/fast-check.js'
 import type { AnyStateMachine, CommandOf } from '../../interfaces/state-machine-types.js'
 import { type FixtureOptions, StateMachineFixture } from './state-machine-fixture.js'
+import { arbCommandOrCall } from './state-machine-calls.js'
 import { Proposer } from './state-machine-proposals.js'
 import type { Invariant } from './state-machine-invariant.js'
 import { stateMachineCases } from './state-machine-cases.js'
 
 /** Options of `testStateMachine`. */
 export interface StateMachineTest<SM extends AnyStateMachine> {
-  /** Generates the commands, as you would propose them. Those that `beforePropose` refuses aren't applied. */
-  command: Arbitrary<CommandOf<NoInfer<SM>>>
+  /**
+   * Generates the commands, as you would propose them. Those that `beforePropose` refuses aren't applied.
+   * @defaultValue none, which needs `calls`
+   */
+  command?: Arbitrary<CommandOf<NoInfer<SM>>> | undefined
+  /**
+   * Generates the inputs of transactions, by name: `{ transfer: fc.record(…) }`, or `{ bank: { transfer: … } }` for a part
+   * of `combine`. Each call counts as a command. A transaction may throw, and gets log time as its clock, and seeded
+   * random numbers.
+   * @defaultValue none, but required for a state machine with transactions
+   */
+  calls?: CallArbitraries<NoInfer<SM>> | undefined
   /**
    * Checks your own rules, as in `simulate`: it reads the state, and throws to report a violation. A test of its own calls
    * it after each applied command, also on a restored state machine, in logs of up to 80 commands that span from seconds
@@ -96,12 +108,12 @@ export async function testStateMachine<
   checkObject('the second argument of testStateMachine', arbitraries, 'an object, { command: fc.… }')
   checkGivenKeys(
     arbitraries,
-    ['command', 'digest', 'codec', 'seed', 'numRuns', 'cleanup', 'previous', 'invariant'],
+    ['command', 'calls', 'digest', 'codec', 'seed', 'numRuns', 'cleanup', 'previous', 'invariant'],
     'option of testStateMachine',
   )
-  checkArbitrary('command', arbitraries.command)
+  const calls = arbitraries.calls === undefined ? null : namedArbitrariesOf(arbitraries.calls)
+  checkCommandOrCalls(arbitraries.command, calls)
   const {
-    command,
     digest = null,
     codec = null,
     cleanup = null,
@@ -117,10 +129,22 @@ export async function testStateMachine<
   const numRuns = givenRuns === null ? null : checkIntegerOption('numRuns', givenRuns, { min: 1 })
   const fc = fastCheckFor('testStateMachine')
   const proposer = new Proposer(codec as Codec<unknown> | null)
-  const options = { fc, create: factory, previous, command, digest, proposer, cleanup, seed, numRuns } as FixtureOptions
+  const command = arbCommandOrCall(fc, arbitraries.command, calls ?? new Map())
+  const options = {
+    fc,
+    create: factory,
+    previous,
+    command,
+    calls,
+    digest,
+    proposer,
+    cleanup,
+    seed,
+    numRuns,
+  } as FixtureOptions
   await runCases({
     title: 'StateMachine',
-    cases: stateMachineCases(invariant as Invariant | null),
+    cases: stateMachineCases(invariant as Invariant | null, calls !== null),
     // `finish` has nothing to do, because each run releases its own replicas.
     prepare: () => ({ subject: new StateMachineFixture(options), finish: async () => {} }),
     run,

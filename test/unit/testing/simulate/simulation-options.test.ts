@@ -88,7 +88,7 @@ const REFUSED: readonly (readonly [wrong: object, message: RegExp])[] = [
   [{ workload: [{ ...STEP, on: 'n9' }] }, /^workload\[0\].on is 'n9': nodes are n1 to n7.*'leader' or 'any'/],
   [{ workload: [{ ...STEP, atMs: Number.NaN }] }, /^workload\[0\].atMs is NaN/],
   [{ workload: [{ ...STEP, client: -1 }] }, /^workload\[0\].client is -1/],
-  [{ workload: [{ ...STEP, action: { type: 'delete' } }] }, /action.type is 'delete': use 'propose' or 'read'/],
+  [{ workload: [{ ...STEP, action: { type: 'delete' } }] }, /action.type is 'delete': use 'propose', 'call' or 'read'/],
   [{ workload: [{ ...STEP, action: { ...STEP.action, session: 'yes' } }] }, /action.session is 'yes'/],
   [{ workload: [{ ...READ, action: { ...READ.action, consistency: 'strong' } }] }, /consistency is 'strong'/],
   [{ workload: [READ] }, /^workload\[0\].action is a read, but there is no option query/],
