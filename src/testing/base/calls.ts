@@ -15,14 +15,14 @@ export type CallAction<Name extends string = string, Input = unknown> = {
 
 /** Generators of inputs, by transaction name. For `combine`, one such object for each part, by the part's name. */
 export type CallArbitraries<SM> = SM extends { run: unknown; through(node: never): infer Calls }
-  ? { readonly [Name in keyof Calls]?: Arbitrary<InputOf<Calls[Name]>> }
+  ? { readonly [Name in keyof Calls]?: Arbitrary<CallInput<Calls[Name]>> }
   : SM extends { readonly parts: infer Parts }
     ? { readonly [Name in keyof Parts]?: CallArbitraries<Parts[Name]> }
     : never
 
 /** The calls that a state machine takes; `never` if it has no transactions. */
 export type CallOf<SM, Path extends string = ''> = SM extends { run: unknown; through(node: never): infer Calls }
-  ? { [Name in keyof Calls & string]: CallAction<`${Path}${Name}`, InputOf<Calls[Name]>> }[keyof Calls & string]
+  ? { [Name in keyof Calls & string]: CallAction<`${Path}${Name}`, CallInput<Calls[Name]>> }[keyof Calls & string]
   : SM extends { readonly parts: infer Parts }
     ? { [Name in keyof Parts & string]: CallOf<Parts[Name], `${Path}${Name}/`> }[keyof Parts & string]
     : never
@@ -34,7 +34,8 @@ export type GeneratedCall<Calls, Path extends string = ''> = {
     : GeneratedCall<NonNullable<Calls[Name]>, `${Path}${Name}/`>
 }[keyof Calls & string]
 
-type InputOf<Call> = Call extends (...args: infer Arguments) => unknown ? Arguments[0] : unknown
+/** The input of a function that `through` returns. */
+type CallInput<Call> = Call extends (...args: infer Arguments) => unknown ? Arguments[0] : unknown
 
 export type NamedArbitraries = ReadonlyMap<string, Arbitrary<unknown>>
 

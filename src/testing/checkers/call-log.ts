@@ -73,8 +73,9 @@ export class CallLog {
         return this.#invariants.fail('call-count', `entry ${index} holds a call of ${transaction} that no client made`)
       }
       const earlier = this.#logged.get(id)
-      if (earlier !== undefined)
+      if (earlier !== undefined) {
         this.#fail('call-count', call, `it took effect twice, at ${earlier.index} and ${index}`)
+      }
       const hasRun = effects !== null || key !== undefined
       const logged = { index, timestamp, ttlMs, outcome, value: JSON.stringify(value), hasRun }
       this.#logged.set(id, logged)

@@ -22,6 +22,15 @@ describe('documentation samples', () => {
     )
   }, 360_000)
 
+  it('the sample that tests transactions passes, and fails once the till can be overdrawn', async () => {
+    const directory = samplesOf('docs/how-to/test-your-state-machine.md')
+    expect((await run(directory, ['--test', 'till.test.mjs'])).code).toBe(0)
+    const file = join(directory, 'till.test.mjs')
+    writeFileSync(file, readFileSync(file, 'utf8').replace('cents > state.cents', 'state.cents === 0'))
+    const bad = await run(directory, ['--test', 'till.test.mjs'])
+    expect([bad.code, bad.printed]).toEqual([1, expect.stringMatching(/the invariant does not hold.*the till holds -/)])
+  }, 360_000)
+
   it('the code samples in the guide to testing a state machine pass, and a broken state machine produces the failure message shown in the guide', async () => {
     const page = 'docs/how-to/test-your-state-machine.md'
     const directory = samplesOf(page, samplesOf('docs/tutorial/first-cluster.md'))

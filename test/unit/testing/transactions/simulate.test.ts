@@ -245,11 +245,10 @@ describe('simulate with a broken layer', { tags: 'slow' }, () => {
   })
 
   it('an answer from the local state, without the log, is reported', async () => {
-    const answersLocally = (layer: Layer): void =>
-      inCaller((caller) => {
-        const call = caller.call.bind(caller)
-        caller.call = (given, options) => Promise.race([call(given, options).catch(() => 0), Promise.resolve(0)])
-      })(layer)
+    const answersLocally = inCaller((caller) => {
+      const call = caller.call.bind(caller)
+      caller.call = (given, options) => Promise.race([call(given, options).catch(() => 0), Promise.resolve(0)])
+    })
     expect(await failureOf(answersLocally)).toContain('it was answered, but no committed batch holds it')
   })
 

@@ -127,6 +127,24 @@ describe('testStateMachine with wrong transactions', { tags: 'slow' }, () => {
     expect(message).toMatch(/after `restore`.* the state differs: `state.notes` was/)
   })
 
+  it('an apply that tears a concurrent snapshot beside transactions is still reported', async () => {
+    const create = () => {
+      let kept: { cents: number } | undefined
+      return createStateMachine({
+        initialState: initialState(),
+        since: 1,
+        concurrentSnapshots: true,
+        apply(state, cents: number) {
+          kept ??= state.accounts.get('ann')!
+          kept.cents += cents
+        },
+        transactions: { stamp },
+      })
+    }
+    const options = { ...QUICK, command: fc.constant(1), calls: { stamp: act } }
+    expect(await messageOf(testStateMachine(create, options))).toContain('changed a snapshot that had begun before it')
+  })
+
   it('an impure apply or migration beside transactions is still reported', async () => {
     const impureApply = () => createMovingBank((state) => state.notes.push(Math.random()))
     expect(await messageOf(testStateMachine(impureApply, { ...QUICK, command: fc.nat(), calls }))).toContain(
