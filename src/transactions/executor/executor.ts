@@ -74,8 +74,9 @@ export class Executor implements LocalLeader {
 
   addRemote(from: NodeId, message: Requests): void {
     this.begin()
-    for (const request of this.#remote.take(from, message))
+    for (const request of this.#remote.take(from, message)) {
       this.#enqueue(queuedRequestOf(request, message.caller, from))
+    }
   }
 
   /** Proposes the next batch, if one is due. */
@@ -94,9 +95,9 @@ export class Executor implements LocalLeader {
 
   #enqueue(queued: QueuedRequest): QueuedRequest {
     const { length } = queued.request.input
-    if (this.#queue.size >= MAX_CALLS || this.#queuedLength + length > MAX_INPUT_LENGTH)
+    if (this.#queue.size >= MAX_CALLS || this.#queuedLength + length > MAX_INPUT_LENGTH) {
       this.#refuse(queued, QUEUE_FULL)
-    else {
+    } else {
       this.#queuedLength += length
       this.#queue.push(queued)
     }

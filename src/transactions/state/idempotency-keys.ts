@@ -23,7 +23,6 @@ export const STORED_OVERHEAD_LENGTH = 44
 const FINGERPRINT_BYTES = 16
 /** The most keys that one batch removes. */
 const MAX_EXPIRED_PER_BATCH = 10_000
-// oxlint-disable-next-line no-control-regex -- the range of Latin-1
 const BEYOND_LATIN_1 = /[^\u0000-\u00ff]/
 
 const utf8 = new TextEncoder()

@@ -22,21 +22,30 @@ const user = record({ id: name, email: oneOf('ann@one.example', 'bob@two.example
 const order = record({ cents: fc.nat(20_000) })
 
 /**
- * Command generators for the state machines of each page, in order of appearance. State machines with an empty
+ * Generators of commands or calls for the state machines of each page, in order of appearance. State machines with an empty
  * `snapshot` aren't listed.
  */
-const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
+const COMMANDS: Readonly<Record<string, readonly (fc.Arbitrary<unknown> | { calls: object })[]>> = {
   'README.md': [amount],
   'docs/how-to/embed.md': [record({ account: name, amount })],
   'docs/how-to/implement-a-state-machine.md': [name, record({ type: oneOf('add', 'take'), count: small })],
   'docs/how-to/recover-when-apply-throws.md': [record({ id: name, email: oneOf('Ann@example.com', 'no address') })],
+  'docs/how-to/test-your-state-machine.md': [{ calls: { withdraw: small } }],
   'docs/how-to/wrap-existing-code.md': [
     record({ type: oneOf('add', 'remove'), text: name }),
     oneOf('192.0.2.1', '192.0.2.2', '198.51.100.1', 'no address'),
   ],
   'docs/reference/api/abstract-level.md': [name],
-  'docs/reference/api/helios-raft.md': [amount, record({ type: oneOf('sale', 'refund'), cents: fc.nat(20_000) })],
+  'docs/reference/api/helios-raft.md': [
+    { calls: { issue: name } },
+    amount,
+    record({ type: oneOf('sale', 'refund'), cents: fc.nat(20_000) }),
+  ],
   'docs/reference/api/raft-node.md': [amount],
+  'docs/reference/transactions.md': [
+    { calls: { open: small, withdraw: record({ id: name, cents: small }) } },
+    { calls: { add: amount } },
+  ],
   'docs/tutorial/first-cluster.md': [stock],
   'docs/tutorial/learn-raft/4-in-practice.md': [record({ type: oneOf('set', 'delete'), key: name, value: amount })],
   'examples/guides/combine/combined.mjs': [record({ by: amount })],
@@ -96,7 +105,8 @@ it.each(samples)(
     writeFileSync(file, sample.module)
     const { default: create } = (await import(pathToFileURL(file).href)) as { default: () => AnyStateMachine }
     const numRuns = create().disk === undefined ? 30 : 3
-    await expect(testStateMachine(create, { command, seed: 1, numRuns })).resolves.toBeUndefined()
+    const generators: object = 'calls' in command ? command : { command }
+    await expect(testStateMachine(create, { ...generators, seed: 1, numRuns })).resolves.toBeUndefined()
   },
   360_000,
 )

@@ -34,7 +34,9 @@ it("the page's fallback proposes only until the version of `since` is in force",
   await node.start()
   expect(await pay(node, 5)).toBe(5)
   node.reconfigure({ maxVersion: 2 })
-  await node.waitFor(({ stateVersion, lastApplied, lastIndex }) => stateVersion?.inForce === 2 && lastApplied === lastIndex)
+  await node.waitFor(
+    ({ stateVersion, lastApplied, lastIndex }) => stateVersion?.inForce === 2 && lastApplied === lastIndex,
+  )
   expect(await pay(node, 5)).toBe(10)
   expect(propose).toHaveBeenCalledTimes(1)
 })

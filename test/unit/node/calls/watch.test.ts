@@ -38,7 +38,7 @@ async function started(role = 'follower', options: TestClusterOptions = {}) {
 }
 
 describe('the values of a watch', () => {
-  it.each(['leader', 'follower'])('are the current one and each different one, on a %s', async (role) => {
+  it.each(['leader', 'follower'])('the values are the current one and each different one, on a %s', async (role) => {
     const { clock, node, add, total } = await started(role)
     const seen = follow(node.watch(total))
     await clock.run(100)
@@ -76,7 +76,7 @@ describe('the values of a watch', () => {
     expect(total).toHaveBeenCalledTimes(2)
   })
 
-  it('are copies, and changing one affects neither the state nor the comparison', async () => {
+  it('the values are copies, and changing one affects neither the state nor the comparison', async () => {
     const { cluster, node, machine, add } = await started()
     const state = { list: [0] }
     machine.onApply = (value) => void (value > 0 && state.list.push(value))
@@ -276,23 +276,26 @@ describe('a waiting watch throws', () => {
 })
 
 describe('the resources of watches', () => {
-  it.each(['return', 'abort'])('are released by %s, which ends a waiting watch without an error', async (way) => {
-    const { cluster, clock, node, add, total } = await started('leader', { ids: ['a'] })
-    const controller = new AbortController()
-    const watch = iteratorOf(node.watch(total, { signal: controller.signal }))
-    await cluster.settled(watch.next())
-    const next = watch.next()
-    await clock.run(0)
-    const { timerCount } = clock
-    if (way === 'return') void watch.return!()
-    else controller.abort()
-    expect(clock.timerCount).toBe(timerCount - 1)
-    expect(getEventListeners(controller.signal, 'abort')).toEqual([])
-    expect(await next).toEqual(DONE)
-    await add(1)
-    expect(await watch.next()).toEqual(DONE)
-    expect(total).toHaveBeenCalledTimes(1)
-  })
+  it.each(['return', 'abort'])(
+    'the resources are released by %s, which ends a waiting watch without an error',
+    async (way) => {
+      const { cluster, clock, node, add, total } = await started('leader', { ids: ['a'] })
+      const controller = new AbortController()
+      const watch = iteratorOf(node.watch(total, { signal: controller.signal }))
+      await cluster.settled(watch.next())
+      const next = watch.next()
+      await clock.run(0)
+      const { timerCount } = clock
+      if (way === 'return') void watch.return!()
+      else controller.abort()
+      expect(clock.timerCount).toBe(timerCount - 1)
+      expect(getEventListeners(controller.signal, 'abort')).toEqual([])
+      expect(await next).toEqual(DONE)
+      await add(1)
+      expect(await watch.next()).toEqual(DONE)
+      expect(total).toHaveBeenCalledTimes(1)
+    },
+  )
 
   it('include no hold on commands once a watch with a running query has ended', async () => {
     const { clock, node, machine, add } = await started()
@@ -306,7 +309,9 @@ describe('the resources of watches', () => {
     expect(machine.total).toBe(1)
   })
 
-  it('are one timer for 16,384 waiting readers, and one more reader is refused', { tags: 'slow' }, async () => {
+  it('the resources are one timer for 16,384 waiting readers, and one more reader is refused', {
+    tags: 'slow',
+  }, async () => {
     const { clock, node, machine, add } = await started('leader', { ids: ['a'] })
     const watch = node.watch(() => machine.total)
     const all = [follow(watch)]
@@ -332,7 +337,7 @@ describe('the arguments of watch', () => {
     ['a query that is no function', 1, {}],
     ['a signal that is none', () => 1, { signal: 1 }],
     ['an unknown option', () => 1, { timeoutMs: 1 }],
-  ])('are refused for %s', async (_, query, options) => {
+  ])('the arguments are refused for %s', async (_, query, options) => {
     const { node } = await started()
     const watch = iteratorOf(node.watch(query as never, options as never))
     await expect(watch.next()).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })

@@ -65,18 +65,21 @@ class SkippingCluster extends Cluster {
 }
 
 describe('a member that has skipped', () => {
-  it.each(MODES)('refuses calls without a time limit, until a majority has its record (%s)', async (onDivergence) => {
-    const cluster = await new SkippingCluster().open({ onDivergence })
-    cluster.rewrite = withoutRequests
-    await cluster.damage('a')
-    await cluster.compare()
-    await cluster.expectRefusal('b')
-    expect(await cluster.settled(cluster.read('b', { consistency: 'local' }))).toBe(1_000)
-    expect(cluster.nodes['b']!.status().explanation).toMatch(/index \d+ didn't fit the state of the state machine/)
-    expect(cluster.lines.filter((line) => line.startsWith('b:'))).toEqual([`b: ${SKIP_LINE}`])
-  })
+  it.each(MODES)(
+    'the member refuses calls without a time limit, until a majority has its record (%s)',
+    async (onDivergence) => {
+      const cluster = await new SkippingCluster().open({ onDivergence })
+      cluster.rewrite = withoutRequests
+      await cluster.damage('a')
+      await cluster.compare()
+      await cluster.expectRefusal('b')
+      expect(await cluster.settled(cluster.read('b', { consistency: 'local' }))).toBe(1_000)
+      expect(cluster.nodes['b']!.status().explanation).toMatch(/index \d+ didn't fit the state of the state machine/)
+      expect(cluster.lines.filter((line) => line.startsWith('b:'))).toEqual([`b: ${SKIP_LINE}`])
+    },
+  )
 
-  it('refuses a call from the moment of the skip', async () => {
+  it('the member refuses a call from the moment of the skip', async () => {
     const cluster = await new SkippingCluster().open()
     const { record } = (cluster.states['b'] as unknown as EffectsBank['state']).layer
     record.skippedAt = 5
@@ -110,7 +113,7 @@ describe('a member that has skipped', () => {
     expect(await cluster.settled(cluster.read('c'))).toBe(1_001)
   })
 
-  it("keeps refusing under 'report' if it is a damaged follower", async () => {
+  it("the member keeps refusing under 'report' if it is a damaged follower", async () => {
     const cluster = await new SkippingCluster().open({ onDivergence: 'report' })
     await cluster.damage('c')
     await cluster.compare()
@@ -128,7 +131,7 @@ describe('a member that has skipped', () => {
     for (const id of IDS) expect(await cluster.settled(cluster.read(id))).toBe(1_005)
   })
 
-  it('is confirmed under a new leader that has skipped too', async () => {
+  it('the member is confirmed under a new leader that has skipped too', async () => {
     const cluster = await new SkippingCluster().open()
     cluster.rewrite = withoutRequests
     await cluster.damage('a')
@@ -164,7 +167,7 @@ describe('a member that has skipped', () => {
     for (const id of IDS) await cluster.expectRefusal(id)
   })
 
-  it('is its own majority as a sole member', async () => {
+  it('the member is its own majority as a sole member', async () => {
     const cluster = await new SkippingCluster(['a']).open({}, ['a'])
     await cluster.skipEverywhere()
     expect(await cluster.settled(cluster.read('a'))).toBe(1_000)
@@ -173,7 +176,7 @@ describe('a member that has skipped', () => {
     expect(cluster.lines).toEqual([`a: ${SKIP_LINE}`])
   })
 
-  it('needs a new verdict for a second skip', async () => {
+  it('the member needs a new verdict for a second skip', async () => {
     const cluster = await new SkippingCluster().open()
     await cluster.skipEverywhere()
     expect(await cluster.settled(cluster.read('b'))).toBe(1_000)
@@ -185,26 +188,29 @@ describe('a member that has skipped', () => {
 
 describe('a skip that a majority shares', () => {
   describe.each(MODES)('under %s', (onDivergence) => {
-    it.each(['log', 'snapshot'])('holds back the calls of a member that restarts from its %s', async (source) => {
-      const cluster = await new SkippingCluster().open({ onDivergence })
-      await cluster.skipEverywhere()
-      if (source === 'snapshot') await cluster.settled(cluster.nodes['c']!.takeSnapshot())
-      cluster.lines.length = 0
-      cluster.rewrite = withoutVerdicts
-      const node = await cluster.restart('c')
-      const onSettled = vi.fn()
-      const read = cluster.read('c', { timeoutMs: 60_000 }).finally(onSettled)
-      await cluster.compare()
-      expect(onSettled).not.toHaveBeenCalled()
-      expect(node.status()).toMatchObject({ ready: false, comparison: 'pending' })
-      expect(node.status().explanation).toMatch(/were skipped. This node waits/)
-      cluster.rewrite = (message) => message
-      expect(await cluster.settled(read)).toBe(1_000)
-      expect(cluster.lines.filter((line) => line.startsWith('c:'))).toEqual([])
-    })
+    it.each(['log', 'snapshot'])(
+      'the skip holds back the calls of a member that restarts from its %s',
+      async (source) => {
+        const cluster = await new SkippingCluster().open({ onDivergence })
+        await cluster.skipEverywhere()
+        if (source === 'snapshot') await cluster.settled(cluster.nodes['c']!.takeSnapshot())
+        cluster.lines.length = 0
+        cluster.rewrite = withoutVerdicts
+        const node = await cluster.restart('c')
+        const onSettled = vi.fn()
+        const read = cluster.read('c', { timeoutMs: 60_000 }).finally(onSettled)
+        await cluster.compare()
+        expect(onSettled).not.toHaveBeenCalled()
+        expect(node.status()).toMatchObject({ ready: false, comparison: 'pending' })
+        expect(node.status().explanation).toMatch(/were skipped. This node waits/)
+        cluster.rewrite = (message) => message
+        expect(await cluster.settled(read)).toBe(1_000)
+        expect(cluster.lines.filter((line) => line.startsWith('c:'))).toEqual([])
+      },
+    )
   })
 
-  it('lets a new member install it, serve and vote', async () => {
+  it('the skip lets a new member install it, serve and vote', async () => {
     const cluster = await new SkippingCluster().open({ snapshot: { trailingEntries: 0 } })
     await cluster.skipEverywhere()
     await cluster.settled(cluster.leader.takeSnapshot())
@@ -216,7 +222,7 @@ describe('a skip that a majority shares', () => {
     expect(cluster.lines).not.toContain(`d: ${SKIP_LINE}`)
   })
 
-  it("is confirmed under 'report' although no whole state has a majority", async () => {
+  it("the skip is confirmed under 'report' although no whole state has a majority", async () => {
     const cluster = await new SkippingCluster().open({ onDivergence: 'report' })
     await cluster.split()
     await cluster.skipEverywhere()

@@ -26,7 +26,7 @@ function hasherOf(given: object) {
 }
 
 describe('a field that the log has not set', () => {
-  it('has no hash, no size and no window, and does not count toward the limit of fields', () => {
+  it('an unset field has no hash, no size and no window, and does not count toward the limit of fields', () => {
     const fields = { ...fieldsOf(2 * MAX_FIELDS, 'unset-'), list: [1], cents: 0 }
     expect(hasherOf(effectsBank({ fields })).hasher.compute(500).size).toBe(0)
     const { hasher, onSkipped } = hasherOf(bankAfter({ fields: { cents: 1 } }, { fields }))
@@ -87,7 +87,7 @@ describe('the record of transactions', () => {
     ['beside a digest', () => bankAfter({ fields: { cents: 1 } }, { hasDigest: true })],
     ['after too many fields', () => bankAfter({ fields: fieldsOf(2 * MAX_FIELDS, 'field-') })],
     ['after a field that uses up the work', () => bankAfter({ fields: { file: new Uint8Array(9 * MAX_COST) } })],
-  ])('is hashed %s', (_, create) => {
+  ])('the record is hashed %s', (_, create) => {
     const bank = create()
     const { hasher, keyOf } = hasherOf(bank)
     const hash = hasher.compute(500).get(keyOf(RECORD_NAME))
@@ -96,7 +96,7 @@ describe('the record of transactions', () => {
     expect(hasher.compute(500).get(keyOf(RECORD_NAME))).not.toBe(hash)
   })
 
-  it('has the same key and hash alone and in a nested part', () => {
+  it('the record has the same key and hash alone and in a nested part', () => {
     const [alone, nested] = [bankAfter({}), combine({ outer: combine({ inner: bankAfter({}) }) })].map((machine) => {
       const { hasher, keyOf } = hasherOf(machine)
       const hashes = hasher.compute(500)
@@ -134,7 +134,7 @@ describe('the idempotency keys', { tags: 'slow' }, () => {
     expect([hasher.newestKeys.size, onSkipped.mock.calls]).toEqual([1, []])
   })
 
-  it.each([10, 20_000])('are compared down to the oldest of %i, also after a restart', async (count) => {
+  it.each([10, 20_000])('the keys are compared down to the oldest of %i, also after a restart', async (count) => {
     const banks = new Map<string, EffectsBank>(IDS.map((id) => [id, effectsBank({ hasDigest: true })]))
     const cluster = await new ComparedCluster('combine').start((id) => ({ main: banks.get(id)! }))
     await cluster.propose({ revision: 0, keys: namesOf(count) })
