@@ -10,7 +10,7 @@ import { type Leaf, SHAPES, type Shape, shapeOf } from '../views/tables.js'
 import { checksumOf } from './checksum.js'
 import type { Change, KeyedChange, ListChange, ParsedEffects, Targets } from './effects-format.js'
 import { spliceArray } from './splice-array.js'
-import { isWritable } from './writable.js'
+import { isWritable, thaw } from './writable.js'
 
 /** Never gets a change, so it shows the state as it is. */
 const NO_SHADOWS = new Shadows()
@@ -29,7 +29,8 @@ export function applyEffects(state: object, parsed: unknown): boolean {
   const { 0: checksum, 1: paths, 2: changes } = effects
   const targets = resolvePaths(state, paths)
   if (targets === null || checksumOf(changes, targets, NO_SHADOWS) !== checksum) return false
-  if (!isWritable(changes, targets)) return false
+  // A leader that has restored a snapshot may change an object that is still frozen here.
+  if (!isWritable(changes, targets)) return thaw(state) && applyEffects(state, parsed)
   writeChanges(effects, targets, null)
   return true
 }

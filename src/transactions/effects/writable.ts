@@ -1,5 +1,10 @@
-// Checks that effects can be written. `apply` or `initialState` may have put a frozen object into the state, and a
-// write that threw would leave the effects half applied.
+// Checks that effects can be written. `apply` or a migration may have put a frozen object into the state, and a write
+// that threw would leave the effects half applied.
+import { joined } from '../../base/values.js'
+import { finish } from '../../node/application/steps.js'
+import { decodeTable } from '../../state-machines/decode-table.js'
+import { MsgpackReader } from '../../state-machines/msgpack-reader.js'
+import { encodeTable, replaceFields } from '../../state-machines/state-table.js'
 import type { Cell } from '../values/cells.js'
 import { SHAPES } from '../views/tables.js'
 import type { Change, Targets } from './effects-format.js'
@@ -20,6 +25,23 @@ export function isWritable(changes: readonly Change[], { objects, shapes }: Targ
     } else if (change[2]?.some((key) => descriptorAt(object, key)?.configurable === false)) return false
   }
   return true
+}
+
+/**
+ * Replaces all objects in the state by writable copies, as a restore does. Copying only the changed ones would part
+ * shared references. Returns false, and changes nothing, if that is impossible.
+ */
+export function thaw(state: object): boolean {
+  const fields = Object.values(Object.getOwnPropertyDescriptors(state))
+  if (!Object.isExtensible(state) || fields.some(({ configurable }) => configurable !== true)) return false
+  try {
+    const reader = new MsgpackReader(joined(finish(encodeTable(state))))
+    replaceFields(state, finish(decodeTable(reader, state)))
+    return true
+  } catch {
+    // The state holds a value that can't be encoded. Its next snapshot reports that.
+    return false
+  }
 }
 
 function descriptorAt(object: object, key: unknown): PropertyDescriptor | undefined {

@@ -164,6 +164,22 @@ describe('from `since` on', () => {
     await cluster.expectEverywhere({ tags: new Set(['x']) })
   })
 
+  it('a leader that has restored a frozen record changes it on the members that have replayed it', async () => {
+    const apply = (state: CounterState): void => {
+      state.newest = Object.freeze({ cents: 1 })
+      state.rows.set(1, state.newest)
+    }
+    const bump = (state: CounterState): number => ++state.rows.get(1).cents
+    const cluster = await Cluster.start(() => counter({ bump }, { apply, since: 1 }))
+    await cluster.settled(cluster.node('a').propose(1))
+    await cluster.compact('a')
+    await cluster.restart('a')
+    await cluster.lead('a')
+    expect(await cluster.call('a', 'bump')).toBe(2)
+    await cluster.compare()
+    await cluster.expectEverywhere([2, 2], ({ state }) => [state.rows.get(1).cents, state.newest.cents])
+  })
+
   it('an initial state that is too large for the log stays allowed', async () => {
     const initialState = { count: 0, text: 'x'.repeat(5_000) }
     const program = () => counter({}, { initialState, apply: add, since: 1 })

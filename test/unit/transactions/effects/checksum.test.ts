@@ -64,9 +64,7 @@ const NOTICED: Case[] = [
   ['a path leads nowhere', (state) => ann(state).cents++, (state) => state.accounts.delete('ann')],
   ['a path leads to a primitive', (s) => ann(s).cents++, (s) => Object.assign(s, { accounts: 1 })],
   ['a path leads to another kind', (s) => s.ids.add(2), (s) => Object.assign(s, { ids: new Map() })],
-  ['a changed object is frozen', (state) => ann(state).cents++, (state) => Object.freeze(ann(state))],
-  ['a changed array is sealed', (state) => state.list.pop(), (state) => Object.seal(state.list)],
-  ['a field is read-only', (s) => ann(s).cents++, (s) => Object.defineProperty(ann(s), 'cents', { writable: false })],
+  ['the state is frozen', setCount(9), (state) => Object.freeze(state)],
   ['a field is permanent', (s) => delete s.count, (s) => Object.defineProperty(s, 'count', { configurable: false })],
 ]
 
@@ -74,6 +72,9 @@ const UNNOTICED: Case[] = [
   ['a value that is only read differs', (state) => (state.count = ann(state).cents), (state) => ann(state).cents++],
   ['another field of a changed record differs', (state) => ann(state).cents++, (state) => ann(state).tags.pop()],
   ['a later item of a replaced array differs', (s) => (s.long = []), (s) => (s.long[MAX_NESTED_VALUES] = 1)],
+  ['a changed object is frozen', (state) => ann(state).cents++, (state) => Object.freeze(ann(state))],
+  ['a changed array is sealed', (state) => state.list.pop(), (state) => Object.seal(state.list)],
+  ['a field is read-only', (s) => ann(s).cents++, (s) => Object.defineProperty(ann(s), 'cents', { writable: false })],
 ]
 
 /** The first change fits, so that a partial application would show. */
