@@ -80,10 +80,8 @@ export function evaluate(ballot: Ballot): Evaluation {
   const { answers, members, quorum, earlier } = ballot
   const differences = differencesOf(answers)
   const differingKeys = [...differences.keys()]
-  const votes = new Votes(
-    ballot,
-    differingKeys.some((key) => key === ballot.recordKey),
-  )
+  const [, recordGroups = []] = differences.entries().find(([key]) => key === ballot.recordKey) ?? []
+  const votes = new Votes(ballot, recordGroups)
   const { outvoted, contradicted, isSplit } = votes.count([...differences.values()])
   const uncontested = [...answers.keys()].filter((id) => !outvoted.has(id) && !contradicted.has(id))
   const agreeing = uncontested.filter((id) => answers.get(id)?.standing !== 'partial')
@@ -141,11 +139,13 @@ function union(some: Group, others: Group): Group {
 /** Counts the votes of one comparison. */
 class Votes {
   readonly #ballot: Ballot
+  /** Whether protected voters differ in the record of transactions. Another member's record says nothing about them. */
   readonly #doRecordsDiffer: boolean
 
-  constructor(ballot: Ballot, doRecordsDiffer: boolean) {
+  /** @param recordGroups - the members grouped by their record of transactions; empty if all have the same */
+  constructor(ballot: Ballot, recordGroups: readonly Group[]) {
     this.#ballot = ballot
-    this.#doRecordsDiffer = doRecordsDiffer
+    this.#doRecordsDiffer = recordGroups.filter((group) => group.some((id) => this.isProtected(id))).length > 1
   }
 
   /** @param differences - for each key in which members differ, those members grouped by their hash */

@@ -50,6 +50,17 @@ function outcomesOf(ballot: Ballot): string {
   return ballot.members.map((id) => outcomes.get(id)?.charAt(0) ?? '-').join('')
 }
 
+describe('a starting voter, if the first field is the record of transactions', () => {
+  it.each([
+    ['it breaks a tie between established voters whose records differ', 'a=11 b=22 c*=22', 'oaa'],
+    ['it breaks no tie in another field', 'a=11 b=12 c*=12', 'ccc'],
+    ["it breaks none if only a learner's record differs", 'a=11 b=12 c*=12 l=22', 'cccc'],
+    ['it outvotes nobody without an established voter', 'a=11 b*=22 c*=22', 'ccc'],
+  ])('%s', (_, text, expected) => {
+    expect(outcomesOf({ ...ballotOf(text), recordKey: 0 })).toBe(expected)
+  })
+})
+
 describe('the outcomes of a comparison (a: agreed, o: outvoted, c: contradicted)', () => {
   it.each([
     ['all agree', 'a=1 b=1 c*=1', 'aaa'],
