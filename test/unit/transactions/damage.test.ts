@@ -1,6 +1,7 @@
 // A wrong value that a transaction replaces doesn't spread: the member that has it is outvoted.
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
+import { AGREED_STATE_MARKER } from '../../../src/node/failures/markers.js'
 import { errorOf } from '../../support/test-cluster.js'
 import { Cluster, ELECTION_MS, IDS, PATIENT, track } from './cluster.js'
 import { add, counter, type CounterState } from './counter.js'
@@ -111,4 +112,22 @@ it("a change through a reference to the state that bypasses the view isn't repli
   await cluster.failure('b', 'sneak', undefined, PATIENT)
   await expectOutvoted(cluster, 'a')
   await cluster.expectEverywhere({ count: 0 })
+})
+
+it('a sole member whose replay skips effects logs that calls are lost, until a snapshot covers them', async () => {
+  const cluster = await Cluster.start(undefined, { ids: ['a'] })
+  const reports = () => cluster.lines.splice(0).filter((line) => line.includes("didn't fit"))
+  await cluster.call('a', 'add', 1)
+  cluster.machine('a').state.count = 500
+  await cluster.call('a', 'add', 1)
+  await cluster.call('a', 'put', [1, 1])
+  await cluster.crash('a')
+  // A killed process has stored no answer that covers those calls.
+  await cluster.storages.get('a')!.logStore.markers!.write(AGREED_STATE_MARKER, null)
+  await cluster.boot('a')
+  await cluster.expectEverywhere({ count: 1, rows: new Map() })
+  expect(reports()).toEqual([expect.stringContaining('lost')])
+  await cluster.compact('a')
+  await cluster.restart('a')
+  expect(reports()).toEqual([])
 })

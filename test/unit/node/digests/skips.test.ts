@@ -173,7 +173,8 @@ describe('a member that has skipped', () => {
     expect(await cluster.settled(cluster.read('a'))).toBe(1_000)
     await cluster.restart('a')
     expect(await cluster.settled(cluster.read('a'))).toBe(1_000)
-    expect(cluster.lines).toEqual([`a: ${SKIP_LINE}`])
+    // After a crash, no stored answer shows that it had skipped these effects before.
+    expect(cluster.lines).toEqual([`a: ${SKIP_LINE}`, "a: Calls may be lost, because effects didn't fit the state"])
   })
 
   it('the member needs a new verdict for a second skip', async () => {
