@@ -29,7 +29,11 @@ export function checkTransactionOptions(options: AnyOptions): void {
     const unused = (['beforePropose', 'addsData'] as const).find((name) => options[name] !== undefined)
     if (unused !== undefined) refuse(`${unused} is only for the commands of \`apply\`: remove it`)
   } else if (since === undefined) {
-    refuse('`transactions` beside `apply` need `since`: raise `version` by one, and give `since` that number')
+    // Batches of a version below `since` would go to `apply` as commands.
+    refuse(
+      '`transactions` beside `apply` need `since`: raise `version` by one, and give `since` that number. ' +
+        'If transactions have run already, keep their `since`, or use `since: 1` if they had none',
+    )
   }
   if (since === undefined) return
   checkCount('since', since, 1)

@@ -15,6 +15,7 @@ describe('createStateMachine', () => {
     ['a transaction that is no function', { transactions: { add: 1 } }, /transactions\.add/],
     ['a transaction named then', { transactions: { then: add } }, /rename it/],
     ['`apply` without `since`', { apply: add, version: 2 }, /need `since`/],
+    ['`apply` that is added to running transactions', { apply: add }, /have run already.*`since: 1`/],
     ['`since` above `version`', { apply: add, since: 2 }, /raise `version`/],
     ['`since` of 0', { apply: add, since: 0 }, /since/],
     ['`beforePropose` without `apply`', { beforePropose: add }, /only for the commands/],
