@@ -7,7 +7,7 @@ import {
 } from '../state-machines/create-state-machine.js'
 import type { AnyOptions } from './options.js'
 import { createTransactionMachine } from './transaction-machine.js'
-import type { Transactions, TransactionStateMachine, TransactionStateMachineOptions } from './types.js'
+import type { TransactionStateMachine, TransactionStateMachineOptions } from './types.js'
 
 const OPTIONS = [
   'initialState',
@@ -24,39 +24,12 @@ const OPTIONS = [
 ]
 
 /**
- * Creates a state machine whose state is plain data in memory, and is changed by transactions: ordinary functions that
- * only the leader runs. The log carries their effects. See docs/reference/transactions.md. Create one for each node.
- * @throws RaftError RAFT_INVALID_OPTION
- * @example
- * import { createStateMachine } from 'helios-raft'
+ * Creates a state machine whose state is plain data in memory. It is changed by `transactions`, which are ordinary
+ * functions that only the leader runs, or by `apply`, which runs on every member. See docs/reference/transactions.md.
  *
- * const tickets = createStateMachine({
- *   initialState: { owners: new Map() },
- *   transactions: {
- *     issue(state, owner) {
- *       state.owners.set(crypto.randomUUID(), owner)
- *       return state.owners.size
- *     },
- *   },
- * })
- * const desk = newNode('desk', [{ id: 'desk', address: 'desk' }], tickets)
- * await desk.start()
- * console.log(await tickets.through(desk).issue('ann')) // 1
- */
-export function createStateMachine<State extends object, Table extends Transactions<NoInfer<State>>>(
-  options: TransactionStateMachineOptions<State, Table> & { readonly apply?: undefined },
-): TransactionStateMachine<State, Table>
-/**
- * Creates a state machine with both `apply` and transactions, for a cluster that is moving to them. It needs `since`.
- * @throws RaftError RAFT_INVALID_OPTION
- */
-export function createStateMachine<State extends object, Table extends Transactions<NoInfer<State>>, Command, Result>(
-  options: TransactionStateMachineOptions<State, Table, Command, Result>,
-): TransactionStateMachine<State, Table, Command, Result>
-/**
- * Creates a state machine whose state is plain data in memory. A snapshot encodes the whole state in one step, which
- * blocks the event loop, so set `concurrentSnapshots` for a large state. If `apply` stores anything but plain
- * data, such as a class instance, snapshots fail with an error that names the value's path, without the keys in it.
+ * With `apply`, a snapshot encodes the whole state in one step, which blocks the event loop, so set `concurrentSnapshots`
+ * for a large state. If `apply` stores anything but plain data, such as a class instance, snapshots fail with an error
+ * that names the value's path, without the keys in it.
  *
  * Create one for each node. If a node restarts on the same store with this very object, and has no snapshot to restore,
  * it resets the state to what it was at the first start before it replays the log.
@@ -73,9 +46,13 @@ export function createStateMachine<State extends object, Table extends Transacti
  * const { result } = await solo.propose(3)
  * console.log(result, visits.state.count) // 3 3
  */
-export function createStateMachine<State extends object, Command, Result>(
-  options: PlainStateMachineOptions<State, Command, Result>,
-): PlainStateMachine<State, Command, Result>
+export function createStateMachine<State extends object, Command, Result, Table = unknown>(
+  options:
+    | PlainStateMachineOptions<State, Command, Result>
+    | TransactionStateMachineOptions<State, Table, Command, Result>,
+): unknown extends Table
+  ? PlainStateMachine<State, Command, Result>
+  : TransactionStateMachine<State, Table, Command, Result>
 export function createStateMachine(options: object): object {
   checkKeys(options, OPTIONS, 'option of createStateMachine')
   const given = options as Partial<AnyOptions>

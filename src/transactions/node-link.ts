@@ -7,7 +7,7 @@ import { type RunningHost, throwIfAborted, type TransactionHost, type Transactio
 import { rejectThrottled } from '../node/platform/retry-throttle.js'
 import { Caller } from './calls/caller.js'
 import { channelOf, decodeMessage } from './calls/messages.js'
-import { encodeArguments, resolveOptions } from './calls/request.js'
+import { encodeArguments, refuseOptionsAsInput, resolveOptions } from './calls/request.js'
 import type { KeySettings } from './executor/batch-builder.js'
 import { Executor } from './executor/executor.js'
 import { refuseNestedCall, type TransactionTable } from './executor/transaction-table.js'
@@ -48,6 +48,8 @@ export class NodeLink implements TransactionLayer {
     const node = this.#node
     // Not async, like `propose`.
     try {
+      if (options === undefined && !this.#machine.table.takesInput(transaction))
+        refuseOptionsAsInput(transaction, input)
       const resolved = resolveOptions(options)
       throwIfAborted(resolved)
       const encoded = encodeArguments(transaction, input, options?.idempotencyKey, maxCallBytes(node))

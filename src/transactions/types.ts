@@ -35,7 +35,7 @@ export type TransactionCalls<Table> = {
 type InputOf<Input extends readonly unknown[]> = [] extends Input ? [input?: Input[0]] : [input: Input[0]]
 
 /** Options of `createStateMachine` with transactions. */
-export interface TransactionStateMachineOptions<State extends object, Table, Command = never, Result = unknown>
+export interface TransactionStateMachineOptions<State extends object, Table, Command = unknown, Result = unknown>
   extends Omit<PlainStateMachineOptions<State, Command, Result>, 'initialState' | 'apply' | 'concurrentSnapshots'> {
   /**
    * The state before the first transaction. The value is copied. Use a plain object that holds primitives, plain
@@ -72,13 +72,8 @@ export interface TransactionStateMachineOptions<State extends object, Table, Com
 }
 
 /** What `createStateMachine` returns for `transactions`. */
-export interface TransactionStateMachine<
-  State extends object,
-  Table,
-  // With `never`, it wouldn't be an `AnyStateMachine`, which `combine` and `openCluster` need.
-  Command = 'without `apply`, call the transactions with `through`',
-  Result = unknown,
-> extends PlainStateMachine<State, Command, Result> {
+export interface TransactionStateMachine<State extends object, Table, Command = unknown, Result = unknown>
+  extends PlainStateMachine<State, Command, Result> {
   /**
    * Returns the calls of the transactions on a node. A call works on any member, and resolves once a majority has its
    * effects on disk and this node has applied them. Calls on one node take effect in call order, as long as none fails.

@@ -1,7 +1,7 @@
 // Checks the arguments of a call, and encodes them before the application can change them.
 import { RaftError, textOf } from '../../base/errors.js'
 import { checkKeys, refuse } from '../../base/option-checks.js'
-import { kindOf } from '../../base/values.js'
+import { isObject, kindOf } from '../../base/values.js'
 import { resolveCallOptions } from '../../node/layer-access.js'
 import type { ResolvedCallOptions } from '../../node/options/call-options.js'
 import { excessBytesOf, MAX_KEY_LENGTH, sizeLimitText } from '../limits.js'
@@ -20,6 +20,15 @@ export function resolveOptions(options: TransactionOptions | undefined): Resolve
   if (options === undefined) return DEFAULT_OPTIONS
   checkKeys(options, OPTIONS, 'option of the call')
   return resolveCallOptions({ signal: options.signal, timeoutMs: options.timeoutMs })
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION for options with a key in place of the input, which would drop the key */
+export function refuseOptionsAsInput(transaction: string, input: unknown): void {
+  if (!isObject(input) || !Object.hasOwn(input, 'idempotencyKey')) return
+  if (!Object.keys(input).every((key) => OPTIONS.includes(key))) return
+  refuse(
+    `${transaction} takes no input, and the options come second: call ${transaction}(undefined, { idempotencyKey })`,
+  )
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */

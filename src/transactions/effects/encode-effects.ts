@@ -10,13 +10,13 @@ import type { Scope } from '../views/scope.js'
 import { type Leaf, SHAPES } from '../views/tables.js'
 import { checksumOf } from './checksum.js'
 import type { Change, KeyedChange, ListChange, ParsedEffects, SpliceCells, Targets } from './effects-format.js'
-import { isWritable } from './writable.js'
+import { addsData } from './growth.js'
 
 /** The net changes of one transaction. */
 export interface Effects {
   /** Well-formed JSON. */
   readonly text: string
-  /** Whether they add a key, an item or an object, or make the replaced strings longer in total. */
+  /** Whether they seem to make the state larger. */
   readonly addsData: boolean
   /** What `JSON.parse` would return for the text; null if applying that would consume it. */
   readonly parsed: ParsedEffects | null
@@ -26,7 +26,7 @@ export interface Effects {
 
 /**
  * Returns null if the transaction changed nothing.
- * @throws TypeError if it stored a value that can't be stored, or changed a frozen object
+ * @throws TypeError if it stored a value that can't be stored
  */
 export function encodeEffects(scope: Scope, state: object): Effects | null {
   const handles = changedHandlesOf(scope)
@@ -40,16 +40,12 @@ export function encodeEffects(scope: Scope, state: object): Effects | null {
     changes = encoder.changesOf(handles, table)
     rows = table.rows()
   }
-  if (!isWritable(changes, encoder.targets)) {
-    refuseOperation('change a frozen, sealed or read-only object of the state', 'replace it with a copy')
-  }
   const parsed: ParsedEffects = [checksumOf(changes, encoder.targets, scope.shadows), encoder.paths, changes]
   if (rows !== null) parsed.push(rows)
-  const { hasNewObjects } = writer
   return {
     text: JSON.stringify(parsed),
-    addsData: hasNewObjects || encoder.addsData,
-    parsed: hasNewObjects ? null : parsed,
+    addsData: addsData(scope, handles),
+    parsed: writer.hasNewObjects ? null : parsed,
     targets: encoder.targets,
   }
 }
@@ -76,17 +72,10 @@ class EffectsEncoder implements PathFinder {
   readonly paths: Cell[] = []
   readonly targets: Targets
   readonly #scope: Scope
-  #hasNewEntries = false
-  /** By how many characters the new values are longer than those that they replace. */
-  #growth = 0
 
   constructor(scope: Scope, state: object) {
     this.#scope = scope
     this.targets = { objects: [state], shapes: [SHAPES.fields] }
-  }
-
-  get addsData(): boolean {
-    return this.#hasNewEntries || this.#growth > 0
   }
 
   pathOf(object: object): number {
@@ -106,35 +95,20 @@ class EffectsEncoder implements PathFinder {
     return changes
   }
 
-  #keyedChangeOf(path: number, { below, deleted, replaced, added }: KeyedOverlay, writer: CellWriter): KeyedChange {
+  #keyedChangeOf(path: number, { deleted, replaced, added }: KeyedOverlay, writer: CellWriter): KeyedChange {
     const entries: Cell[] = []
-    for (const [key, value] of replaced ?? []) {
-      entries.push(primitiveCellOf(key), writer.cellOf(value))
-      if (typeof value === 'string') this.#growth += value.length - lengthOf(below.get(key))
-    }
-    if (added !== null) {
-      for (const [key, value] of added) {
-        entries.push(primitiveCellOf(key), writer.cellOf(value))
-        this.#hasNewEntries ||= deleted?.has(key) !== true
-        if (typeof value === 'string') this.#growth += value.length - lengthOf(below.get(key))
-      }
-    }
+    if (replaced !== null) for (const [key, value] of replaced) entries.push(primitiveCellOf(key), writer.cellOf(value))
+    if (added !== null) for (const [key, value] of added) entries.push(primitiveCellOf(key), writer.cellOf(value))
     return deleted === null ? [path, entries] : [path, entries, Array.from(deleted, primitiveCellOf)]
   }
 
   #listChangeOf(path: number, overlay: ListOverlay, writer: CellWriter): ListChange {
     const { patches, splices } = overlay.changes()
     const entries: Cell[] = []
-    for (const [index, item] of patches) {
-      entries.push(index, writer.cellOf(item))
-      this.#growth += lengthOf(item) - lengthOf(overlay.below.get(index))
-    }
-    const spliceCells = splices.map(({ start, deleteCount, items }): SpliceCells => {
-      for (const item of items) this.#growth += lengthOf(item)
-      for (let at = start; at < start + deleteCount; at++) this.#growth -= lengthOf(overlay.below.get(at))
-      return [start, deleteCount, ...items.map((item) => writer.cellOf(item))]
-    })
-    this.#hasNewEntries ||= overlay.length > overlay.below.length
+    for (const [index, item] of patches) entries.push(index, writer.cellOf(item))
+    const spliceCells = splices.map(
+      ({ start, deleteCount, items }): SpliceCells => [start, deleteCount, ...items.map((item) => writer.cellOf(item))],
+    )
     return [path, entries, spliceCells]
   }
 
@@ -152,8 +126,4 @@ class EffectsEncoder implements PathFinder {
     }
     return pathNumber
   }
-}
-
-function lengthOf(value: unknown): number {
-  return typeof value === 'string' ? value.length : 0
 }

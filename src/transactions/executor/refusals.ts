@@ -34,7 +34,8 @@ export function visitedTooMuch(name: string): Refusal {
 
 export function effectsTooLarge(name: string, bytes: number, maxBytes: number): Refusal {
   const text = `the effects and the result of ${name} take ${bytes} bytes, and ${sizeLimitText(maxBytes)}`
-  const advice = 'it had no effect; split the work into several calls, or return less'
+  const advice =
+    'it had no effect; change a large collection in place instead of copying it, split the work into several calls, or return less'
   return { code: 'RAFT_TOO_LARGE', message: `${text}: ${advice}`, retryable: false }
 }
 

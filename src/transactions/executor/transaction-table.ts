@@ -36,6 +36,10 @@ export class TransactionTable {
     return this.#byName.has(name)
   }
 
+  takesInput(name: string): boolean {
+    return (this.#byName.get(name)?.length ?? 0) > 1
+  }
+
   /**
    * Runs a transaction that the table has, without changing the draft.
    * @param input - encoded, because each run needs objects of its own

@@ -30,7 +30,7 @@ export type NewFields = readonly [names: readonly string[], replaces: boolean, v
 /** The ids of the callers, and then their calls in the order in which they ran. */
 export type BatchCalls = readonly [callers: readonly string[], calls: readonly StoredCall[]]
 
-type StoredCall = readonly [
+export type StoredCall = readonly [
   /** An index into the batch's callers. */
   caller: number,
   number: number,

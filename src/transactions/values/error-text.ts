@@ -2,7 +2,7 @@
 //
 //   text = [name, message, stack | null, {field: the text of its value, ...}]
 import { attempt, fieldOf, reasonOf, traceOf } from '../../base/thrown.js'
-import { isObject } from '../../base/values.js'
+import { isError, isObject } from '../../base/values.js'
 import { encodeValue, reviveValue } from './value-text.js'
 
 /** The largest text of an error, in bytes of UTF-8. */
@@ -25,7 +25,7 @@ export interface RevivedError {
 }
 
 /**
- * Returns a thrown value's name, message, stack and own enumerable fields as JSON. It shortens long texts, and drops
+ * Returns a thrown value's name, message, stack and fields as JSON. It shortens long texts, and drops
  * each field that can't be stored or doesn't fit. The stack ends with a line for each cause. Never throws.
  */
 export function encodeError(thrown: unknown): string {
@@ -66,7 +66,7 @@ function fieldTextsOf(thrown: unknown, maxBytes: number): string[] {
   if (!isObject(thrown)) return []
   const texts: string[] = []
   let freeBytes = maxBytes
-  for (const key of attempt(() => Object.keys(thrown).slice(0, MAX_FIELDS)) ?? []) {
+  for (const key of attempt(() => fieldNamesOf(thrown)) ?? []) {
     if (OWN_PARTS.includes(key)) continue
     const text = attempt(() => `${JSON.stringify(key)}:${encodeValue(Reflect.get(thrown, key))}`)
     if (text === undefined || text.length >= freeBytes) continue
@@ -76,6 +76,14 @@ function fieldTextsOf(thrown: unknown, maxBytes: number): string[] {
     texts.push(text)
   }
   return texts
+}
+
+/** Libraries also keep fields hidden, as zod does its `issues`, or on the prototype, as http-errors does its `status`. */
+function fieldNamesOf(thrown: object): readonly string[] {
+  const names = new Set<string>()
+  for (const name in thrown) if (names.add(name).size === MAX_FIELDS) break
+  if (isError(thrown)) for (const name of Object.getOwnPropertyNames(thrown)) names.add(name)
+  return [...names].slice(0, MAX_FIELDS)
 }
 
 function byteLengthOf(text: string): number {

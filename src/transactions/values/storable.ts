@@ -41,7 +41,9 @@ export function refuseValue(value: unknown): never {
     refuse('an array with holes or named properties', 'use Array.from(array), and remove items with splice')
   }
   if (isPromise(value)) refuse('a promise', 'await it before the call, and pass its value')
-  return refuse(isObject(value) ? `an instance of a class (${withArticle(classOf(value))})` : `a ${typeof value}`)
+  if (!isObject(value)) return refuse(`a ${typeof value}`)
+  if (value instanceof Iterator) refuse('an iterator', 'collect its items with [...iterator]')
+  return refuse(`an instance of a class (${withArticle(classOf(value))})`, `${USE_PLAIN_DATA}, such as { ...value }`)
 }
 
 function refuse(what: string, advice: string = USE_PLAIN_DATA): never {

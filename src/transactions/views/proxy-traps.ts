@@ -11,7 +11,10 @@ export function refuseNewPrototype(): never {
 }
 
 export function refuseFreezing(): never {
-  return refuseOperation('freeze or seal an object of the state', 'freeze a copy of it')
+  return refuseOperation(
+    'freeze or seal an object of the state',
+    'use copyValue first; for immer, call setAutoFreeze(false)',
+  )
 }
 
 /** Describes an ordinary field. */

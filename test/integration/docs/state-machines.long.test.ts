@@ -36,11 +36,7 @@ const COMMANDS: Readonly<Record<string, readonly (fc.Arbitrary<unknown> | { call
     oneOf('192.0.2.1', '192.0.2.2', '198.51.100.1', 'no address'),
   ],
   'docs/reference/api/abstract-level.md': [name],
-  'docs/reference/api/helios-raft.md': [
-    { calls: { issue: name } },
-    amount,
-    record({ type: oneOf('sale', 'refund'), cents: fc.nat(20_000) }),
-  ],
+  'docs/reference/api/helios-raft.md': [amount, record({ type: oneOf('sale', 'refund'), cents: fc.nat(20_000) })],
   'docs/reference/api/raft-node.md': [amount],
   'docs/reference/transactions.md': [
     { calls: { open: small, withdraw: record({ id: name, cents: small }) } },

@@ -32,6 +32,17 @@ function throwing(thrown: unknown): Table[string] {
   }
 }
 
+it("options in place of a transaction's missing input are refused, so that their key isn't dropped", async () => {
+  const cluster = new Cluster()
+  cluster.program = () => counter({ next: (state) => ++state.count })
+  await cluster.startAll()
+  const calls = cluster.calls('b')
+  const options = { idempotencyKey: 'k' }
+  expect(await cluster.settled(errorOf(calls.next!(options)))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+  const all = Promise.all([calls.next!(undefined, options), calls.next!(undefined, options), calls.echo!(options)])
+  expect(await cluster.settled(all)).toEqual([1, 1, options])
+})
+
 describe('a throw', () => {
   it("the caller gets the error's name, message and plain fields, and the leader's stack", async () => {
     class FundsError extends Error {

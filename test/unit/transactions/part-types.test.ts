@@ -6,6 +6,5 @@ it('a state machine without apply is a part of combine without a cast, and takes
   const counter = createStateMachine({ initialState: { count: 0 }, transactions: { add: (state) => ++state.count } })
   const combined = combine({ counter })
   expect(combined.parts.counter.run('add')).toBe(1)
-  // @ts-expect-error -- it has no commands
   expect(() => counter.beforePropose?.(1, { version: 1 })).toThrow('call them with `through`')
 })

@@ -178,8 +178,6 @@ it('`through` accepts the node of a lone state machine, of `combine` and of `ope
     const options = { id: 'a', transport: new MemoryNetwork().transport('a'), ...memoryStorage() }
     const lone = new RaftNode({ ...options, stateMachine: bank })
     await bank.through(lone).audit()
-    // @ts-expect-error it has no `apply`
-    await lone.propose({})
     expectTypeOf(lone).toExtend<AnyRaftNode>()
 
     const hits = createStateMachine({ initialState: { count: 0 }, apply: (state, by: number) => (state.count += by) })

@@ -1,7 +1,14 @@
 // Checks that testStateMachine calls a state machine as a node does: with versions that rise, through `beforePropose`
 // and the codec, and with its `digest`.
 import * as fc from 'fast-check'
-import { type ApplyContext, combine, createStateMachine, type SnapshotContext, type SnapshotMeta } from 'helios-raft'
+import {
+  type ApplyContext,
+  combine,
+  createStateMachine,
+  type SnapshotContext,
+  type SnapshotMeta,
+  type PlainStateMachineOptions,
+} from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { text } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
@@ -19,7 +26,7 @@ const outcome = (name: string, create: () => object, options: object = {}) =>
 interface Sum {
   total: number
 }
-type Options<Command> = Partial<Parameters<typeof createStateMachine<Sum, Command, unknown>>[0]>
+type Options<Command> = Partial<PlainStateMachineOptions<Sum, Command, unknown>>
 
 const sum =
   <Command = number>(options: Options<Command> = {}) =>

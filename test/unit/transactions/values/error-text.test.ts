@@ -12,6 +12,13 @@ describe('the text of an error', () => {
     expect(reviveError(JSON.parse(text))).toEqual({ ...parts, fields: { cents: 5n } })
   })
 
+  it('hidden and inherited fields remain, because libraries keep theirs that way', () => {
+    class NotFound extends Error {}
+    Object.assign(NotFound.prototype, { status: 404 })
+    const error = Object.defineProperty(new NotFound('no'), 'issues', { value: [{ path: ['id'] }] })
+    expect(roundTrip(error).fields).toEqual({ status: 404, issues: [{ path: ['id'] }] })
+  })
+
   it("the name, message, stack and plain fields remain, and the stack names the error's cause", () => {
     const error = new RangeError('too low', { cause: new Error('empty') })
     Object.assign(error, { at: new Date(1), socket: new URL('http://localhost'), ids: new Set([1]), retry() {} })
