@@ -61,7 +61,7 @@ export async function recipe({ directory, filled }) {
 async function deploy(cluster, { from, to, version }, midway = async () => {}) {
   const [a, b, c] = cluster.processes
   const change = async (process, release, leader) => {
-    await cluster.makeLeader(leader)
+    await cluster.transferLeadership(leader)
     await cluster.change(process, release)
     await cluster.newWrite()
   }

@@ -1,6 +1,6 @@
 // A short run of `npm run crash` on the built package: real kills of processes that write to a log store, bit flips and
 // other corruption in the files of a closed store (H1, H79, H80, H81, H84), rolled-back disks in a cluster (H131), and
-// kills of nodes whose states are on disk.
+// kills of nodes that have states on disk or run transactions.
 import { spawn } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
@@ -69,6 +69,12 @@ test('when nodes with on-disk states are killed around commits and restores, eac
   )
   expect(code).toBe(0)
 }, 900_000)
+
+test('when nodes that run transactions are killed, each acknowledged call took effect once, and no rejected one did', async () => {
+  const { code, stdout, stderr } = await crash('--transaction-kills', '3', '--store', 'wal')
+  expect(stdout, stderr).toMatch(/^store=wal transactionKills=3 ofLeader=[1-3] .*writes=[1-9].* violations=0\n$/)
+  expect(code).toBe(0)
+}, 240_000)
 
 test.each(Object.keys(STORES))(
   'damage to the files of the %s log store is reported as RAFT_CORRUPTION or is harmless, and never loses data silently',

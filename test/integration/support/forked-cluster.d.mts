@@ -9,7 +9,7 @@ export class ForkedCluster<Process extends NodeProcess> {
       /** Passed to every start of a node. */
       readonly settings?: object
       readonly polling?: Parameters<typeof poll>[1]
-      /** Whether a process that exits without SIGKILL ends the cluster. */
+      /** Whether a process that exits without SIGKILL or `stop` ends the cluster. */
       readonly exitsOnlyByKill?: boolean
     },
   )
@@ -24,6 +24,8 @@ export class ForkedCluster<Process extends NodeProcess> {
   protected run(process: Process, settings?: object): Promise<void>
   /** Waits for a leader. All processes must be up. */
   leader(): Promise<Process>
+  /** Transfers leadership until `process` has it. All processes must be up, and answer the call `transfer`. */
+  transferLeadership(process: Process): Promise<void>
   /** Calls `find` until it returns a truthy value, which is the result. */
   until(description: string, find: () => unknown): Promise<unknown>
   /** Kills all processes permanently. Returns the first reason that was given. */

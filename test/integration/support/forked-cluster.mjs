@@ -39,6 +39,15 @@ export class ForkedCluster {
     })
   }
 
+  async transferLeadership(process) {
+    await this.until(`${process.id} to become the leader`, async () => {
+      const leader = await this.leader()
+      // An election may interfere; then retry with the next leader.
+      if (leader !== process) await leader.ask('transfer', { to: process.id }).catch(() => {})
+      return leader === process
+    })
+  }
+
   until(description, find) {
     const check = () => {
       if (this.hasEnded) throw this.#failure
@@ -57,7 +66,7 @@ export class ForkedCluster {
     if (this.hasEnded) throw this.#failure
     const listening = process.listen()
     process.incarnation.once('exit', (code, signal) => {
-      if (this.#options.exitsOnlyByKill && signal !== 'SIGKILL') {
+      if (this.#options.exitsOnlyByKill && signal !== 'SIGKILL' && !process.hasStopped) {
         this.end(new Error(`${process.id} ended by itself, with ${signal ?? code}`))
       }
     })

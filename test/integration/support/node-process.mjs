@@ -7,6 +7,8 @@ export class NodeProcess {
   /** True once started and until killed, even while paused. */
   isUp = false
   isStopped = false
+  /** Whether the node of the current child process has been stopped gracefully. */
+  hasStopped = false
   #child
   #calls = new Map()
   #lastCall = 0
@@ -36,6 +38,7 @@ export class NodeProcess {
 
   spawn({ stdout = 'ignore', stderr = 'inherit' } = {}) {
     this.#child = fork(this.program, this.args, { stdio: ['ignore', stdout, stderr, 'ipc'] })
+    this.hasStopped = false
     const calls = new Map()
     this.#calls = calls
     this.#child.on('message', ({ call, value, error }) => {
@@ -93,6 +96,7 @@ export class NodeProcess {
     this.isUp = false
     const exit = new Promise((resolve) => this.#child.once('exit', resolve))
     await this.ask('stop')
+    this.hasStopped = true
     this.#child.disconnect()
     await exit
   }

@@ -22,13 +22,13 @@ export async function addMembersToMixedCluster({ directory, previous, store, sec
     await cluster.bootstrap()
     await cluster.change(upgraded, ROOT)
     for (const { leader, ...addition } of additions) {
-      await cluster.makeLeader(leader)
+      await cluster.transferLeadership(leader)
       await cluster.newWrite()
       await cluster.pause(secondsEach * 1_000)
       const { process, suffrage } = await cluster.add(addition)
       onStep(`${labelOf(process)} is a ${suffrage}: leader ${labelOf(leader)}, call on ${labelOf(addition.caller)}`)
       // Only a voter can lead.
-      if (suffrage === 'voter') await cluster.makeLeader(process)
+      if (suffrage === 'voter') await cluster.transferLeadership(process)
       else problems.push(`${process.id} did not become a voter`)
       await cluster.newWrite()
     }

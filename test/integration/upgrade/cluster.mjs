@@ -90,15 +90,6 @@ export class Cluster extends ForkedCluster {
     await this.until('a successful write', () => this.writes >= goal)
   }
 
-  async makeLeader(process) {
-    await this.until(`${process.id} to become the leader`, async () => {
-      const leader = await this.leader()
-      // An election may interfere; then retry with the next leader.
-      if (leader !== process) await leader.ask('transfer', { to: process.id }).catch(() => {})
-      return leader === process
-    })
-  }
-
   /** Waits until each node has caught up, and compares its counts with what the clients know. */
   async compare() {
     for (const process of this.processes) {

@@ -1,13 +1,9 @@
 // One node in a child process, controlled over IPC. Its first argument is the directory of the release to use.
-import { createRequire } from 'node:module'
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { Counts } from '../released-data/counts.mjs'
 import { answerCalls } from '../support/answer-calls.mjs'
 import { clientSessions, listening } from '../support/node-handlers.mjs'
+import { load, storageOf } from './loaded-release.mjs'
 
-const release = createRequire(join(process.argv[2], 'package.json'))
-const load = (name) => import(pathToFileURL(release.resolve(name)))
 const { RaftNode } = await load('helios-raft')
 const { TcpTransport } = await load('helios-raft/tcp')
 
@@ -72,10 +68,3 @@ const handlers = {
 }
 
 answerCalls(handlers)
-
-async function storageOf(store, directory) {
-  if (store !== 'level-unbatched') return (await load(`helios-raft/${store}`))[`${store}Storage`]({ directory })
-  // No option creates a log in this format, so only the working tree's test tools can.
-  const { CRASH_STORES } = await import('../../tools/dist/crash/crash-stores.js')
-  return CRASH_STORES[store](directory)
-}

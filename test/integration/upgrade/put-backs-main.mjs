@@ -54,7 +54,7 @@ async function round() {
     await untilNextStart(victim)
     await cluster.change(victim, ROOT)
   }
-  await cluster.makeLeader(leader)
+  await cluster.transferLeadership(leader)
   await cluster.pause(random.between(0, LONGEST_WAIT_MS))
   // The victim must have acknowledged something that the copy lacks.
   await cluster.newWrite()

@@ -32,7 +32,7 @@ export async function repairRolledBackDisk({ directory, previous, store, onStep 
     await cluster.change(leader, ROOT)
     // First it loses so little that log entries repair it, then so much that it needs a snapshot.
     for (const lostWrites of [1, 2 * (everyEntries + trailingEntries)]) {
-      await cluster.makeLeader(leader)
+      await cluster.transferLeadership(leader)
       const copy = await copyDisk(victim)
       for (const goal = cluster.writes + lostWrites; cluster.writes < goal;) await cluster.newWrite()
       await cluster.compare()
@@ -57,7 +57,7 @@ async function runPasses({ directory, firstRelease, passes, store, secondsEach, 
       for (const process of isLeaderFirst ? [leader, ...followers] : [...followers, leader]) {
         // A stopping leader transfers leadership. Give it back, or no node would ever follow a leader on a later
         // release.
-        await cluster.makeLeader(leader)
+        await cluster.transferLeadership(leader)
         await cluster.newWrite()
         // So that the other release restores a snapshot and replays entries, however few writes a slow machine makes.
         await process.ask('takeSnapshot')

@@ -27,6 +27,8 @@ export type ScenarioName =
   | 'queues'
   | 'newest-version'
   | 'replicated-level'
+  | 'transactions-release'
+  | 'transactions-move'
 
 /** A scenario rejects if a node doesn't start, or the cluster stops acknowledging writes. */
 export const SCENARIOS: Readonly<Record<ScenarioName, (options: ScenarioOptions) => Promise<ScenarioResult>>>

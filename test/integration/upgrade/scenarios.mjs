@@ -5,6 +5,7 @@ import { upgradeOpenCluster } from './open-cluster.mjs'
 import { upgradeQueues } from './queues.mjs'
 import { repairRolledBackDisk, rollBackNewCluster, upgradeNodeByNode } from './raft-node.mjs'
 import { upgradeReplicatedLevel } from './replicated-level.mjs'
+import { moveToTransactions, releaseTransactions } from './transactions.mjs'
 
 export const SCENARIOS = {
   rolling: upgradeNodeByNode,
@@ -16,4 +17,6 @@ export const SCENARIOS = {
   queues: upgradeQueues,
   'newest-version': upgradeToNewestVersion,
   'replicated-level': upgradeReplicatedLevel,
+  'transactions-release': releaseTransactions,
+  'transactions-move': moveToTransactions,
 }

@@ -15,20 +15,22 @@ interface CrashArguments {
   readonly wantsHelp: boolean
 }
 
-const TASKS = ['kills', 'flips', 'put-backs', 'state-kills', 'level-faults', 'damage'] as const
+const TASKS = ['kills', 'flips', 'put-backs', 'state-kills', 'level-faults', 'transaction-kills', 'damage'] as const
 const STORES = Object.keys(CRASH_STORES)
 const DEFAULT_STORE = 'level'
 const STATES_STORE = 'wal'
 const MAX_COUNT = 1_000_000
 const DEFAULT_KILLS = '300'
 
-export const CRASH_USAGE: string = `usage: npm run crash -- [--store NAME] [--kills N | --flips N | --put-backs N | --state-kills N | --level-faults N | --damage] [--seed S] [--directory PATH]
+export const CRASH_USAGE: string = `usage: npm run crash -- [--store NAME] [--kills N | --flips N | --put-backs N | --state-kills N | --level-faults N | --transaction-kills N | --damage] [--seed S] [--directory PATH]
   --store NAME      the log store: ${STORES.join(', ')} (default ${DEFAULT_STORE}, with --state-kills and --level-faults ${STATES_STORE}, with --damage all)
   --kills N         kill a process that writes so often, and look at what is left (default ${DEFAULT_KILLS})
   --flips N         turn one bit in the files of a closed log so often, and look at what the store says
   --put-backs N     put the disk of one of three nodes back to an earlier moment so often, while clients write
   --state-kills N   kill nodes with states on disk so often, around commits and restores, while clients write and retry
   --level-faults N  kill, partition or pause the nodes of a ReplicatedLevel so often (5 or more), and check linearizability
+  --transaction-kills N
+                    kill nodes that run transactions so often, mostly leaders, and check every call's outcome
   --damage          damage the files of a log in many ways, and print what a start says and what is lost, as a table
   --seed S          of the moments and bits, 0 to 2^64-1 (default 1)
   --directory PATH  where the logs lie: the disk that is tried (default the system's temporary directory)`
@@ -60,6 +62,7 @@ function parse(argv: readonly string[]) {
     seed: text,
     directory: text,
     'level-faults': text,
+    'transaction-kills': text,
     damage: { type: 'boolean' },
     help: { type: 'boolean' },
   })

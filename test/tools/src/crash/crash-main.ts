@@ -1,8 +1,8 @@
 // `npm run crash`: kills a process that is writing to a log store, flips bits in its files, or damages them in other
-// ways, and checks what the store reports afterwards. It can also roll back the disks of a cluster, kill nodes whose
-// states are on disk, or check a ReplicatedLevel under faults. Prints progress and violations on stderr, and one
-// key=value line on stdout, preceded by a table for `--damage` and `--state-kills`. Exits with 0 if nothing was lost or
-// invented and every node recovered, 1 otherwise, and 2 on a usage error.
+// ways, and checks what the store reports afterwards. It can also roll back the disks of a cluster, kill nodes that
+// have states on disk or run transactions, or check a ReplicatedLevel under faults. Prints progress and violations on
+// stderr, and one key=value line on stdout, preceded by a table for `--damage` and `--state-kills`. Exits with 0 if
+// nothing was lost or invented and every node recovered, 1 otherwise, and 2 on a usage error.
 import { tmpdir } from 'node:os'
 import { UsageError } from '../base/command-line.js'
 import { CRASH_USAGE, parseCrashArguments } from './crash-arguments.js'
@@ -13,6 +13,7 @@ import { runKills } from './kill-run.js'
 import { runLevelFaults } from './level-fault-run.js'
 import { runRollbacks } from './rollback-run.js'
 import { killPointTable, runStateKills } from './state-kill-run.js'
+import { runTransactionKills } from './transaction-kill-run.js'
 
 const RUNS = {
   kills: kill,
@@ -20,6 +21,7 @@ const RUNS = {
   'put-backs': putBack,
   'state-kills': killStates,
   'level-faults': levelFaults,
+  'transaction-kills': killTransactions,
   damage,
 }
 
@@ -81,6 +83,12 @@ async function levelFaults(options: Options, count: number): Promise<Outcome> {
   const { rounds, counts, verdict, violations } = await runLevelFaults({ ...options, rounds: count })
   const found = Object.entries({ ...counts, verdict, violations }).map(([name, value]) => `${name}=${value}`)
   return { text: `store=${options.store} levelFaults=${rounds} ${found.join(' ')}`, wrongs: violations }
+}
+
+async function killTransactions(options: Options, count: number): Promise<Outcome> {
+  const { rounds, counts, violations } = await runTransactionKills({ ...options, rounds: count })
+  const found = Object.entries({ ...counts, violations }).map(([name, value]) => `${name}=${value}`)
+  return { text: `store=${options.store} transactionKills=${rounds} ${found.join(' ')}`, wrongs: violations }
 }
 
 async function damage(options: Options): Promise<Outcome> {
