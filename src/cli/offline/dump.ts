@@ -8,12 +8,12 @@ import { entriesOf, findNode, withNode } from './stopped-node.js'
 export const HELP: string = `Usage: helios-raft dump DIRECTORY [OPTION...]
 
 Prints one line for each log entry of a stopped node: index, term, type, time, size and content. The last entries may be
-uncommitted. It changes nothing.
+uncommitted. For a batch of transactions, it counts the calls of each. It changes nothing.
 
   --from INDEX   the first entry (default: the oldest)
   --to INDEX     the last entry (default: the newest)
-  --values       print the commands too, which hold your users' data
-  --json         print one JSON object per line; with --values, data is the payload in base64`
+  --values       print the commands too, which hold your users' data; for a batch, each call's outcome and effects
+  --json         print one JSON object per line; with --values, data is the payload in base64, and command a batch`
 
 const FLAGS = ['from', 'to', 'values', 'json'] as const
 

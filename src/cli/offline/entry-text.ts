@@ -4,6 +4,7 @@ import { isUtf8 } from 'node:buffer'
 import { asBuffer } from '../../abstract-level/encodings.js'
 import { splitKey } from '../../abstract-level/keys.js'
 import { decodeCommand, isWriteCommand, type WriteCommand } from '../../abstract-level/write-command.js'
+import { jsonCodec } from '../../codec/json.js'
 import { msgpackCodec } from '../../codec/msgpack.js'
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import type { LogEntry } from '../../core/types.js'
@@ -11,6 +12,7 @@ import { decodeSessionEntry } from '../../node/replicated/session-entry.js'
 import { isBytes } from '../../base/values.js'
 import { attempt } from '../../base/thrown.js'
 import { dateText, membersText } from './summary.js'
+import { batchSummary, readableBatch } from './transaction-text.js'
 
 export function entryLine(entry: LogEntry, values: boolean): string {
   const { index, term, type, timestamp, data } = entry
@@ -22,7 +24,9 @@ export function entryLine(entry: LogEntry, values: boolean): string {
 export function entryJson(entry: LogEntry, values: boolean): object {
   const { index, term, type, timestamp, data } = entry
   const facts = { index, term, type, timestamp, sizeBytes: data.byteLength, description: descriptionOf(entry) }
-  return values ? { ...facts, data: asBuffer(data).toString('base64') } : facts
+  if (!values) return facts
+  const command = type === 'command' ? fromBatch(data, readableBatch) : undefined
+  return { ...facts, data: asBuffer(data).toString('base64'), command }
 }
 
 /** Returns the encoded commands of an entry; null if it is an unreadable session entry. */
@@ -43,13 +47,23 @@ function descriptionOf({ type, data }: LogEntry): string {
     const configuration = decodeConfiguration(data)
     return configuration === null ? '(unreadable)' : membersText(configuration)
   }
+  if (type === 'command') return fromBatch(data, batchSummary) ?? ''
   if (type !== 'session') return ''
   const step = attempt(() => decodeSessionEntry(data))
   if (step === undefined) return '(unreadable)'
   return `session ${JSON.stringify(step.id)} ${step.type === 'command' ? step.sequence : step.type}`
 }
 
+/** Describes a batch of transactions in either built-in codec; undefined for any other command. */
+function fromBatch<T>(command: Uint8Array, describe: (decoded: unknown) => T): T | undefined {
+  // This saves decoding the other commands.
+  if (!asBuffer(command).includes('$transactions')) return undefined
+  return attempt(() => describe(decoded(command) ?? jsonCodec.decode(command)))
+}
+
 function commandText(command: Uint8Array): string {
+  const batch = fromBatch(command, readableBatch)
+  if (batch !== undefined) return JSON.stringify(batch)
   const json = attempt((): string | undefined => JSON.stringify(decoded(command), readable))
   return json ?? JSON.stringify(bytesText(command))
 }

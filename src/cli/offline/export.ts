@@ -16,8 +16,8 @@ export const HELP: string = `Usage: helios-raft export DIRECTORY|BACKUP [OPTION.
 
 Prints a state as JSON lines. It changes nothing.
 
-From a backup, it prints the states from createStateMachine, one record per line in a stable order. To see how two members
-differ, compare backups that end at the same entry, which stderr shows:
+From a backup, it prints the states from createStateMachine, one record per line in a stable order, each followed by its
+idempotency keys. To see how two members differ, compare backups that end at the same entry, which stderr shows:
 
   diff <(helios-raft export a.backup) <(helios-raft export b.backup)
 

@@ -10,6 +10,7 @@ import type { Terminal } from '../terminal.js'
 import { type BackupSummary, readBackup } from './backup-file.js'
 import { PlainLines } from './plain-lines.js'
 import type { FoundState } from './snapshot-parts.js'
+import { recordLines } from './transaction-text.js'
 
 /** Lines are written in pages of about this many characters. */
 const PAGE_LENGTH = 64 * 1024
@@ -36,12 +37,12 @@ export async function readStates(
 /** Resolves to false if the reader has closed the pipe. @throws CommandError */
 export async function printPlainState(stored: BackupState, terminal: Terminal): Promise<boolean> {
   terminal.begin(`decoding the state '${stored.name}'`)
-  const state = await decodeState(stored, terminal)
+  const lines = await decodeLines(stored, terminal)
   if (terminal.isInteractive) terminal.endStep()
   else terminal.begin(`exporting the state '${stored.name}'`, { unit: 'lines' })
   const page: string[] = []
   let length = 0
-  for (const line of new PlainLines(stored.name, state)) {
+  for (const line of lines) {
     page.push(line)
     length += line.length
     if (length < PAGE_LENGTH) continue
@@ -53,10 +54,10 @@ export async function printPlainState(stored: BackupState, terminal: Terminal): 
   return await terminal.printJsonLines(page)
 }
 
-async function decodeState({ name, pieces }: BackupState, terminal: Terminal): Promise<object> {
+async function decodeLines({ name, pieces }: BackupState, terminal: Terminal): Promise<Iterable<string>> {
   const state = {}
   const host = { pause: () => pause(terminal, 0), check: ignore, onOneStep: ignore }
-  const { values } = await finishInTurns(decode(pieces, state), host).catch((error: unknown) => {
+  const { values, records } = await finishInTurns(decode(pieces, state), host).catch((error: unknown) => {
     if (!isRaftError(error, 'RAFT_VERSION')) throw error
     throw new CommandError(
       `the state '${name}' is from a newer release, or a wrapper has changed its snapshot: ` +
@@ -64,7 +65,7 @@ async function decodeState({ name, pieces }: BackupState, terminal: Terminal): P
     )
   })
   replaceFields(state, values)
-  return state
+  return [new PlainLines(name, state), recordLines(name, records)].values().flatMap((lines) => lines)
 }
 
 /** Lets Ctrl+C and the progress reports through. A write to a file doesn't, because it is synchronous. */
