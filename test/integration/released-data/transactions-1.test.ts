@@ -6,7 +6,14 @@ import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { createStateMachine, MemoryNetwork, RaftNode, type RaftStorage, restoreBackup } from 'helios-raft'
+import {
+  createStateMachine,
+  MemoryNetwork,
+  RaftNode,
+  type RaftStorage,
+  type StateMachine,
+  restoreBackup,
+} from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -63,7 +70,8 @@ async function expectStoredData(storage: RaftStorage, isMoved = false): Promise<
   const stateMachine = isMoved
     ? createStateMachine({ initialState: initialState(), transactions, apply, version: 2, since: 2 })
     : createStateMachine({ initialState: {} as State, transactions })
-  const node = new RaftNode({ id: 'a', stateMachine, transport: new MemoryNetwork().transport('a'), ...storage })
+  const transport = new MemoryNetwork().transport('a')
+  const node = new RaftNode({ id: 'a', stateMachine: stateMachine as StateMachine<string>, transport, ...storage })
   onTestFinished(() => node.stop())
   await node.start()
   await node.ready()
