@@ -1,11 +1,11 @@
 // Seeds a bug by replacing a method of one of the library's classes for the duration of one run, so that the library
 // needs no hook for it.
 
-/** A method of a class, and its faulty replacement. */
+/** A method or a getter of a class, and its faulty replacement. */
 export interface Patch {
   readonly prototype: object
   readonly name: string
-  readonly replacement: Method
+  readonly replacement: PropertyDescriptor
 }
 
 type Method = (this: object, ...args: never[]) => unknown
@@ -35,7 +35,24 @@ export function patch<T extends object, Name extends MethodName<T>>(
     const method = replace((original as Method).bind(this) as T[Name], this as T)
     return (method as Method).apply(this, args)
   }
-  return { prototype, name, replacement }
+  return { prototype, name, replacement: { value: replacement } }
+}
+
+/** Like `patch`, for a getter. @throws Error if the class doesn't define that getter */
+export function patchGetter<T extends object, Name extends keyof T & string>(
+  target: { readonly name: string; readonly prototype: T },
+  name: Name,
+  replace: (original: T[Name], self: T) => T[Name],
+): Patch {
+  const { prototype } = target
+  const { get: original }: { readonly get?: Method } = Object.getOwnPropertyDescriptor(prototype, name) ?? {}
+  if (original === undefined) {
+    throw new Error(`a seeded bug replaces ${target.name}.${name}, but that class defines no such getter`)
+  }
+  function get(this: T): unknown {
+    return replace(original?.call(this) as T[Name], this)
+  }
+  return { prototype, name, replacement: { get } }
 }
 
 /**
@@ -47,13 +64,15 @@ export async function withPatches<T>(patches: readonly Patch[], run: () => Promi
     throw new Error('two runs overlap in one thread, and a seeded bug of one would affect the other: await each run')
   }
   const current = { patches }
-  const originals = patches.map(({ prototype, name }): unknown => Reflect.get(prototype, name))
+  const originals = patches.map(({ prototype, name }) => Object.getOwnPropertyDescriptor(prototype, name))
   runs.add(current)
-  for (const { prototype, name, replacement } of patches) Reflect.set(prototype, name, replacement)
+  for (const { prototype, name, replacement } of patches) Object.defineProperty(prototype, name, replacement)
   try {
     return await run()
   } finally {
-    for (const [at, { prototype, name }] of patches.entries()) Reflect.set(prototype, name, originals[at])
+    for (const [at, { prototype, name }] of patches.entries()) {
+      Object.defineProperty(prototype, name, originals[at] ?? {})
+    }
     runs.delete(current)
   }
 }

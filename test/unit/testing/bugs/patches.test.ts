@@ -1,10 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { Driver } from '../../../../src/node/driver/driver.js'
-import { patch, withPatches } from '../../../tools/src/bugs/patches.js'
+import { patch, patchGetter, withPatches } from '../../../tools/src/bugs/patches.js'
 import { runSeed } from '../../../tools/src/sim/run-seed.js'
 
 class Counter {
   readonly #start = 10
+
+  get start(): number {
+    return this.#start
+  }
 
   plus(amount: number): number {
     return this.#start + amount
@@ -19,6 +23,13 @@ describe('patches of seeded bugs', () => {
     expect(await addOne()).toBe(11)
     expect(await withPatches(doubled, addOne)).toBe(12)
     expect(await addOne()).toBe(11)
+  })
+
+  it('a patch of a getter gets the original value, lasts for its run, and is refused for a method', async () => {
+    const readStart = async (): Promise<number> => new Counter().start
+    expect(await withPatches([patchGetter(Counter, 'start', (start) => -start)], readStart)).toBe(-10)
+    expect(await readStart()).toBe(10)
+    expect(() => patchGetter(Counter, 'plus', (plus) => plus)).toThrow('Counter.plus')
   })
 
   it('a run that throws leaves no patch in place', async () => {
