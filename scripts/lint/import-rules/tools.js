@@ -20,6 +20,7 @@ export const tools = [
   folder('regions-profile', ['cluster-profile']),
   folder('rollout-profile', ['cluster-profile']),
   folder('level-profile', ['bugs', 'scenarios', 'swarm', 'cluster-profile']),
+  folder('transaction-profile', ['scenarios', 'swarm', 'cluster-profile']),
   folder('plan', ['swarm']),
   folder('sim', [
     'base',
@@ -36,6 +37,7 @@ export const tools = [
     'level-profile',
     'regions-profile',
     'rollout-profile',
+    'transaction-profile',
     'plan',
   ]),
   folder('soak', ['base', 'bugs', 'swarm', 'sim']),

@@ -46,4 +46,14 @@ export type Bias =
   | 'disk'
 
 export type Profile =
-  'default' | Bias | 'cluster' | 'data' | 'deployments' | 'churn' | 'level' | 'conflicts' | 'rollouts' | 'regions'
+  | 'default'
+  | Bias
+  | 'cluster'
+  | 'data'
+  | 'deployments'
+  | 'churn'
+  | 'level'
+  | 'conflicts'
+  | 'rollouts'
+  | 'regions'
+  | 'transactions'

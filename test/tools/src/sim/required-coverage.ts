@@ -8,6 +8,7 @@ import { DATA_BUCKETS } from '../data-profile/data-settings.js'
 import { DISK_BUCKETS } from '../disk-profile/disk-settings.js'
 import { LEVEL_BUCKETS } from '../level-profile/level-settings.js'
 import { REGION_BUCKETS } from '../regions-profile/region-settings.js'
+import { TRANSACTION_BUCKETS } from '../transaction-profile/transaction-settings.js'
 import type { Profile } from '../swarm/swarm.js'
 
 /** Buckets that a run of many seeds must hit. */
@@ -419,5 +420,6 @@ export function requiredBuckets(profile: Profile): readonly string[] {
   if (profile === 'conflicts') return CONFLICT_BUCKETS
   if (profile === 'rollouts') return ROLLOUT_WITNESSES.map((name) => `rollouts.${name}`)
   if (profile === 'regions') return REGION_BUCKETS
+  if (profile === 'transactions') return TRANSACTION_BUCKETS
   return [...(profile === 'default' ? REQUIRED_BUCKETS : (PROFILE_BUCKETS[profile] ?? [])), ...ROLLBACK_BUCKETS]
 }

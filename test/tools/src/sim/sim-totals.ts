@@ -23,10 +23,23 @@ const ROLLOUT_COUNTERS = Object.fromEntries(
   [...ROLLOUT_WITNESSES, ...ROLLOUT_EXCUSES.map((name) => `excuse.${name}`)].map((name) => [name, `rollouts.${name}`]),
 )
 
+/** Likewise for `transactions`: the outcomes of calls, the damaged members, and the runs that needed each excuse. */
+const TRANSACTION_COUNTERS = {
+  returned: 'transactions.answered.returned',
+  threw: 'transactions.answered.threw',
+  reads: 'transactions.answered.read',
+  rejected: 'transactions.rejected',
+  unknown: 'transactions.unknown',
+  damaged: 'fault.damage',
+  'excuse.split': 'transactions.damage.excuse.split',
+  'excuse.spreadSnapshot': 'transactions.damage.excuse.spreadSnapshot',
+}
+
 const COUNTERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   deployments: DEPLOYMENT_COUNTERS,
   churn: DEPLOYMENT_COUNTERS,
   rollouts: ROLLOUT_COUNTERS,
+  transactions: TRANSACTION_COUNTERS,
 }
 
 export class SimTotals {

@@ -18,9 +18,19 @@ export type SwarmProfile = 'default' | Bias
 /**
  * Profiles that have their own runner. Most test a layer above the Raft node. They don't support fault scripts (plans);
  * see `cluster-profile/`, `data-profile/`, `deployments/`, `level-profile/`, `conflict-profile/`,
- * `rollout-profile/` and `regions-profile/`.
+ * `rollout-profile/`, `regions-profile/` and `transaction-profile/`.
  */
-const LAYER_PROFILES = ['cluster', 'data', 'deployments', 'churn', 'level', 'conflicts', 'rollouts', 'regions'] as const
+const LAYER_PROFILES = [
+  'cluster',
+  'data',
+  'deployments',
+  'churn',
+  'level',
+  'conflicts',
+  'rollouts',
+  'regions',
+  'transactions',
+] as const
 
 type LayerProfile = (typeof LAYER_PROFILES)[number]
 
