@@ -35,6 +35,8 @@ export class Caller implements OutcomeListener, CallOwner {
   /** Those of them that no leader can run yet, in call order. */
   #unsent = new Set<Call>()
   #lastNumber = 0
+  /** The number of the latest call whose outcome the log has shown. */
+  #answeredNumber = 0
   #inputLength = 0
 
   constructor(node: TransactionHost, host: RunningHost, replicated: TransactionState) {
@@ -83,8 +85,10 @@ export class Caller implements OutcomeListener, CallOwner {
   onTerm(term: Term): void {
     for (const call of this.#pending.values()) {
       if (call.term === 0 || call.term >= term) continue
+      // The leader has refused it, and that message was lost. Running it now would break the order of the calls.
+      if (call.number < this.#answeredNumber) call.fail(overtakenError(call))
       // Only once, because the call itself may be what deposes each leader.
-      if (call.isResent) call.fail(twoLeadersError(call))
+      else if (call.isResent) call.fail(twoLeadersError(call))
       else Object.assign(call, { term: 0, local: null, isResent: true })
     }
     this.#unsent = new Set(this.#pending.values().filter((call) => call.term === 0))
@@ -93,6 +97,7 @@ export class Caller implements OutcomeListener, CallOwner {
   onOutcome(number: number, term: Term, outcome: Outcome, value: unknown): void {
     const call = this.#pending.get(number)
     if (call?.term !== term) return
+    this.#answeredNumber = number
     if (outcome === OUTCOMES.returned) call.resolve(reviveValue(value))
     else if (outcome === OUTCOMES.threw) call.reject(transactionErrorOf(value))
     else call.fail(keyReusedError(call))
@@ -155,6 +160,11 @@ export class Caller implements OutcomeListener, CallOwner {
   #requireVersion(): void {
     if (!this.#replicated.hasBegun && this.host.isServing) this.host.check(SAMPLE_BATCH)
   }
+}
+
+function overtakenError({ transaction }: Call): RaftError {
+  const text = `the leader refused ${transaction}, ran a later call, and lost its leadership before this node learned why`
+  return new RaftError('RAFT_LEADERSHIP_LOST', `${text}: it had no effect, and may be called again`)
 }
 
 function twoLeadersError({ transaction }: Call): RaftError {

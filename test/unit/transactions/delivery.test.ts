@@ -65,6 +65,20 @@ describe('the order of calls', () => {
     await cluster.expectEverywhere({ count: 60 })
   })
 
+  it('a call whose refusal was lost is not sent to the next leader once a later call has run', async () => {
+    let runs = 0
+    const cluster = await Cluster.start(() =>
+      counter({ add, largeAtFirst: (state) => (++runs === 1 ? 'x'.repeat(1_100_000) : add(state, 1)) }),
+    )
+    cluster.isLost = (message, from) => from === 'a' && isChannelMessage(message)
+    const first = track(cluster.calls('b').largeAtFirst!(undefined, PATIENT))
+    const second = track(cluster.calls('b').add!(10))
+    await cluster.until(() => second.ending === 10)
+    await cluster.crash('a')
+    expect(await cluster.endings(first)).toEqual(['RAFT_LEADERSHIP_LOST rejected'])
+    expect(runs).toBe(1)
+  })
+
   it('calls that are sent again to a new leader run before later ones', async () => {
     const cluster = await Cluster.start()
     await cluster.crash('a')
