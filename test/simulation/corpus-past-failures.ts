@@ -55,4 +55,8 @@ export const PAST_FAILURES: readonly SavedSeed[] = [
   { profile: 'churn', seed: 191n },
   { profile: 'level', seed: 26n },
   { profile: 'level', seed: 44n },
+  { profile: 'transactions', seed: 101n },
+  { profile: 'transactions', seed: 386n },
+  { profile: 'transactions', seed: 447n },
+  { profile: 'transactions', seed: 2142n },
 ]

@@ -23,18 +23,18 @@ const BATCH_BUGS: BugTable = {
     patch(TransactionState, 'isCurrent', (isCurrent) => (batch) => isCurrent(batch, batch.term)),
     patchHost((host) => ({ propose: (command) => host.propose(command, undefined as never) })),
   ]),
-  'batch-revision-ignored': bug('H74', 'a batch takes effect although the state has changed since it was computed', [
+  'batch-revision-ignored': bug('H136', 'a batch takes effect although the state has changed since it was computed', [
     patch(TransactionState, 'isCurrent', (isCurrent, { record }) => (batch, term) => {
       return isCurrent({ ...batch, revision: record.revision }, term)
     }),
   ]),
-  'batch-applied-after-skip': bug('H74', 'a member that has skipped effects applies the batches of one that has not', [
+  'batch-applied-after-skip': bug('H136', 'a member that has skipped effects applies the batches of one that has not', [
     patch(TransactionState, 'isCurrent', (isCurrent, { record }) => (batch, term) => {
       return isCurrent({ ...batch, skippedAt: record.skippedAt }, term)
     }),
   ]),
-  'command-keeps-batch': bug('H74', "a command doesn't void the batch behind it", uncountedChanges('command')),
-  'migration-keeps-batch': bug('H74', "a migration doesn't void the batch behind it", uncountedChanges('migration')),
+  'command-keeps-batch': bug('H136', "a command doesn't void the batch behind it", uncountedChanges('command')),
+  'migration-keeps-batch': bug('H136', "a migration doesn't void the batch behind it", uncountedChanges('migration')),
   'draft-lacks-earlier-effects': bug('H76', "a transaction doesn't see the effects of the earlier ones in its batch", [
     patch(Draft, 'accept', () => () => {}),
   ]),
@@ -47,7 +47,7 @@ const BATCH_BUGS: BugTable = {
 }
 
 const CALL_BUGS: BugTable = {
-  'duplicate-request-run': bug('H115', 'the leader runs a request again when it arrives twice', [
+  'duplicate-request-run': bug('H133', 'the leader runs a request again when it arrives twice', [
     patch(RemoteCallers, 'take', (take) => (member, message) => {
       const taken = take(member, message)
       // A message that names an earlier one may have been dropped for its order, which is another safeguard.
@@ -63,14 +63,15 @@ const CALL_BUGS: BugTable = {
       endTurn(local)
     }),
   ]),
-  'call-resent-after-snapshot': bug('H115', 'a caller keeps waiting for the outcomes that a snapshot has covered', [
+  'call-resent-after-snapshot': bug('H135', 'a caller keeps waiting for the outcomes that a snapshot has covered', [
     ignoredGap('snapshot'),
   ]),
   // The node also ends these calls when it begins to refuse new ones, so this removes both safeguards.
-  'call-rejected-after-skip': bug('H36', 'a caller that has skipped an outcome concludes that the call had no effect', [
-    ignoredGap('skip'),
-    patchGetter(Call, 'needsAgreement', () => false),
-  ]),
+  'call-rejected-after-skip': bug(
+    'H137',
+    'a caller that has skipped an outcome concludes that the call had no effect',
+    [ignoredGap('skip'), patchGetter(Call, 'needsAgreement', () => false)],
+  ),
   'caller-id-repeats': bug('H66', 'a caller has the same id after a restart, and takes old outcomes for its own', [
     patchHost(() => ({ boot: 1 })),
   ]),
