@@ -69,7 +69,7 @@ export class PeerTable {
     }
   }
 
-  /** Records that the peer has replied to a bootstrap `CONNECT_PROBE` message. */
+  /** Records that the peer has replied to a `CONNECT_PROBE` message. */
   onProbeResponse(peer: NodeId): void {
     this.#responding.set(peer, true)
   }
@@ -95,7 +95,7 @@ export class PeerTable {
   }
 
   /**
-   * Whether the peer is connected or has replied to a bootstrap `CONNECT_PROBE` message. A transport may report the end
+   * Whether the peer is connected or has replied to a `CONNECT_PROBE` message. A transport may report the end
    * of an old connection after its replacement is up, and then never reports `up` again. Only a reply shows that such a
    * peer is reachable.
    */

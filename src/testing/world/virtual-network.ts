@@ -83,11 +83,6 @@ export class VirtualNetwork {
   readonly narrowPorts: MtuLimits = new MtuLimits()
   /** Delay after which a peer detects that a machine has lost power, as with TCP keepalive probes. Null for never. */
   keepAliveMs: number | null = null
-  /**
-   * Whether a reset goes unreported once a new connection is up, as with the built-in transports. Otherwise a node may
-   * regard a connected peer as disconnected permanently, and then sends it nothing on a channel.
-   */
-  dropsLateResets = false
   #links: LinkFaults = HEALTHY_LINKS
   #inFlight = 0
   #lastStragglerAtMs = 0
@@ -361,7 +356,6 @@ export class VirtualNetwork {
     timeline.after(delayMs, () => {
       end.gate.enter('message', () => {
         if (end.local === null) return
-        if (status === 'reset' && this.dropsLateResets && this.#isConnected(end, peer)) return
         watch?.onPeerStatus?.(end, peer, status)
         end.reportPeerStatus(peer, status)
       })

@@ -43,6 +43,8 @@ export class Cluster {
   readonly clock = new TestClock()
   readonly network = new raft.MemoryNetwork()
   readonly storages = new Map<string, raft.RaftStorage>()
+  /** What each member's transport reports to. */
+  readonly locals = new Map<string, raft.TransportLocal>()
   /** Everything that the nodes have logged, with its fields. */
   readonly lines: string[] = []
   /** The ids of the members that have failed, each with the error's code. */
@@ -224,6 +226,11 @@ export class Cluster {
 
   #transportOf(id: string): raft.Transport {
     const transport = this.network.transport(id)
+    const start = transport.start.bind(transport)
+    transport.start = (local) => {
+      this.locals.set(id, local)
+      return start(local)
+    }
     const send = transport.send.bind(transport)
     transport.send = (to, message) => {
       if (this.isLost(message, id, to.id)) return

@@ -38,6 +38,13 @@ describe('the order of calls', () => {
     expect(await cluster.endings(first, second)).toEqual([1, 11])
   })
 
+  it("calls reach the leader although a transport has reported an old connection's end after the new one", async () => {
+    const cluster = await Cluster.start()
+    cluster.locals.get('b')!.peerStatus('a', 'closed')
+    const calls = oneTo(3).map(() => track(cluster.calls('b').add!(1)))
+    expect(await cluster.endings(...calls)).toEqual([1, 2, 3])
+  })
+
   it("a call that was lost and then aborted doesn't block the next one", async () => {
     const cluster = await Cluster.start()
     const abort = new AbortController()

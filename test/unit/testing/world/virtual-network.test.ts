@@ -218,22 +218,6 @@ describe('VirtualNetwork', () => {
     expect(fixture.run()).toEqual(['b: a up', 'a>b 2', 'a: b up'])
   })
 
-  it.each([
-    [false, 'b: a reset'],
-    [true, 'b: a up'],
-  ])('if dropsLateResets is %s, the last report after a reset and a quick reconnection is "%s"', (drops, last) => {
-    const fixture = new RecordingNetwork({ latencyMs: [5, 5] })
-    fixture.network.dropsLateResets = drops
-    const a = fixture.join('a')
-    fixture.join('b')
-    fixture.send(a, 'b', vote(1))
-    fixture.run()
-    fixture.network.reset('a', 'b')
-    fixture.network.setLinks({ ...HEALTHY_LINKS, latencyMs: [1, 1] })
-    fixture.send(a, 'b', vote(2))
-    expect(fixture.run().findLast((line) => line.startsWith('b: '))).toBe(last)
-  })
-
   it("a crashed process's in-flight packets may arrive over an existing connection, but never open a new connection", () => {
     const fixture = new RecordingNetwork({ latencyMs: [5, 5] })
     const a = fixture.join('a')
