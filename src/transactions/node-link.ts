@@ -48,8 +48,9 @@ export class NodeLink implements TransactionLayer {
     const node = this.#node
     // Not async, like `propose`.
     try {
-      if (options === undefined && !this.#machine.table.takesInput(transaction))
+      if (options === undefined && !this.#machine.table.takesInput(transaction)) {
         refuseOptionsAsInput(transaction, input)
+      }
       const resolved = resolveOptions(options)
       throwIfAborted(resolved)
       const encoded = encodeArguments(transaction, input, options?.idempotencyKey, maxCallBytes(node))
