@@ -9,7 +9,6 @@ const profile = 'transactions'
 /** Seed hints for the bugs that take long to find. An outdated hint only costs time. */
 const FIRST_SEEDS: Readonly<Record<string, bigint>> = {
   'batch-of-earlier-term-applied': 25n,
-  'request-taken-out-of-order': 13n,
   'call-rejected-after-skip': 78n,
 }
 

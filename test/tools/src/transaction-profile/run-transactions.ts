@@ -27,6 +27,7 @@ export async function runTransactions(seed: bigint, options: LayerRunOptions): P
   await run.recover()
   await run.restartMember()
   await run.damage()
+  await run.loseRequest()
   await run.check()
   return run.cluster
 }
@@ -86,25 +87,12 @@ class TransactionRun {
   /** The first call of a restarted member must be answered, although the same leader has taken its earlier ones. */
   async restartMember(): Promise<void> {
     const { cluster } = this
-    const fleet = this.#fleet
     if (!this.#isRunning) return
     const process = this.#random.fork('restart').pick(this.#members)
     cluster.inject({ type: 'crash', node: process.id })
     cluster.inject({ type: 'restart', node: process.id })
     await this.#expectService(`${process.id} was restarted`, 'reads')
-    const { leaderChanges } = cluster.invariants
-    const operation = this.#clients.createOperation(fleet.bankNames[0] as string, 'transfer')
-    let outcome = null as Outcome | null
-    void fleet.call(process, { bank: operation.bank, operation, timeoutMs: 10 * UNIT_MS }).then((given) => {
-      outcome = given
-    })
-    await this.#wait(RECOVERY_MS, () => outcome !== null)
-    if (outcome?.type === 'unknown' && cluster.invariants.leaderChanges === leaderChanges) {
-      cluster.invariants.fail(
-        'known-outcome',
-        `${process.id}: its first call after a restart ended with ${outcome.code}`,
-      )
-    }
+    await this.#expectAnswer(process, 'its first call after a restart')
   }
 
   async damage(): Promise<void> {
@@ -113,6 +101,20 @@ class TransactionRun {
     const random = this.#random.fork('damage')
     this.#isExcused = !(await damageAndReplace({ fleet: this.#fleet, clients: this.#clients, settings, random }))
     await this.#expectService('the damaged member was replaced')
+  }
+
+  /** A call whose request is lost must be answered, although the request of a later call arrives first. */
+  async loseRequest(): Promise<void> {
+    const { cluster } = this
+    const { leader } = cluster
+    const process = this.#members.find((member) => member !== leader)
+    if (!this.#isRunning || leader === null || process === undefined) return
+    cluster.inject({ type: 'cut', from: process.id, to: leader.id })
+    cluster.timeline.after(1, () => {
+      cluster.inject({ type: 'heal' })
+      void this.#transfer(process)
+    })
+    await this.#expectAnswer(process, 'a call whose request was lost')
   }
 
   async check(): Promise<void> {
@@ -162,6 +164,25 @@ class TransactionRun {
     const lastCalls = fleet.calls.filter(({ node }) => node === stuck.id).slice(-2)
     const problem = `${stuck.id} doesn't serve ${RECOVERY_MS} ms after ${when}`
     cluster.invariants.fail('liveness', `no liveness: ${problem}: ${lastCalls.map(describeCall).join(', and ')}`)
+  }
+
+  /** Makes a call, whose outcome must not be unknown unless the leader changes. */
+  async #expectAnswer(process: Process, what: string): Promise<void> {
+    const { invariants } = this.cluster
+    const { leaderChanges } = invariants
+    let outcome = null as Outcome | null
+    void this.#transfer(process).then((given) => {
+      outcome = given
+    })
+    await this.#wait(RECOVERY_MS, () => outcome !== null)
+    if (outcome?.type === 'unknown' && invariants.leaderChanges === leaderChanges) {
+      invariants.fail('known-outcome', `${process.id}: ${what} ended with ${outcome.code}`)
+    }
+  }
+
+  #transfer(process: Process): Promise<Outcome | null> {
+    const operation = this.#clients.createOperation(this.#fleet.bankNames[0] as string, 'transfer')
+    return this.#fleet.call(process, { bank: operation.bank, operation, timeoutMs: 10 * UNIT_MS })
   }
 
   #checkBank(name: string): void {
