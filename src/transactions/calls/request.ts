@@ -26,9 +26,10 @@ export function resolveOptions(options: TransactionOptions | undefined): Resolve
 export function refuseOptionsAsInput(transaction: string, input: unknown): void {
   if (!isObject(input) || !Object.hasOwn(input, 'idempotencyKey')) return
   if (!Object.keys(input).every((key) => OPTIONS.includes(key))) return
-  refuse(
-    `${transaction} takes no input, and the options come second: call ${transaction}(undefined, { idempotencyKey })`,
-  )
+  const text = `${transaction} seems to take no input, and the options come second`
+  // A function's `length` doesn't count a parameter with a default value.
+  const otherwise = `If this object is its input, call ${transaction}(input, {})`
+  refuse(`${text}: call ${transaction}(undefined, { idempotencyKey }). ${otherwise}`)
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */

@@ -36,8 +36,9 @@ export class TransactionTable {
     return this.#byName.has(name)
   }
 
+  /** False if it declares only the state. A wrapper with rest parameters declares nothing, and passes the input on. */
   takesInput(name: string): boolean {
-    return (this.#byName.get(name)?.length ?? 0) > 1
+    return this.#byName.get(name)?.length !== 1
   }
 
   /**

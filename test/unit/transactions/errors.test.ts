@@ -43,6 +43,19 @@ it("options in place of a transaction's missing input are refused, so that their
   expect(await cluster.settled(all)).toEqual([1, 1, options])
 })
 
+it('an input that looks like options reaches a transaction whose parameters are hidden', async () => {
+  const cluster = await Cluster.start(() =>
+    counter({ wrapped: (...given) => given[1], withDefault: (_state, input = {}) => input }),
+  )
+  const calls = cluster.calls('b')
+  const input = { idempotencyKey: 'k' }
+  expect(await cluster.settled(calls.wrapped!(input))).toEqual(input)
+  // A parameter with a default value can't be told from none.
+  const refusal = await cluster.settled(errorOf(calls.withDefault!(input)))
+  expect(refusal).toMatchObject({ message: expect.stringContaining('call withDefault(input, {})') })
+  expect(await cluster.settled(calls.withDefault!(input, {}))).toEqual(input)
+})
+
 describe('a throw', () => {
   it("the caller gets the error's name, message and plain fields, and the leader's stack", async () => {
     class FundsError extends Error {
