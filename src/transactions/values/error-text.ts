@@ -15,6 +15,8 @@ const MAX_STACK_BYTES = 6 * 1024
 const MAX_FIELDS = 256
 
 const OWN_PARTS = ['name', 'message', 'stack']
+/** Every DOMException inherits 25 constants, such as `ABORT_ERR`. */
+const CONSTANT_NAME = /^[A-Z_]+$/
 
 /** What remains of a thrown value. */
 export interface RevivedError {
@@ -81,7 +83,10 @@ function fieldTextsOf(thrown: unknown, maxBytes: number): string[] {
 /** Libraries also keep fields hidden, as zod does its `issues`, or on the prototype, as http-errors does its `status`. */
 function fieldNamesOf(thrown: object): readonly string[] {
   const names = new Set<string>()
-  for (const name in thrown) if (names.add(name).size === MAX_FIELDS) break
+  for (const name in thrown) {
+    if (CONSTANT_NAME.test(name) && !Object.hasOwn(thrown, name)) continue
+    if (names.add(name).size === MAX_FIELDS) break
+  }
   if (isError(thrown)) for (const name of Object.getOwnPropertyNames(thrown)) names.add(name)
   return [...names].slice(0, MAX_FIELDS)
 }

@@ -19,6 +19,10 @@ describe('the text of an error', () => {
     expect(roundTrip(error).fields).toEqual({ status: 404, issues: [{ path: ['id'] }] })
   })
 
+  it("a DOMException keeps its code, but not its class's constants", () => {
+    expect(roundTrip(new DOMException('no', 'DataCloneError')).fields).toEqual({ code: 25 })
+  })
+
   it("the name, message, stack and plain fields remain, and the stack names the error's cause", () => {
     const error = new RangeError('too low', { cause: new Error('empty') })
     Object.assign(error, { at: new Date(1), socket: new URL('http://localhost'), ids: new Set([1]), retry() {} })
