@@ -29,7 +29,7 @@ export function applyEffects(state: object, parsed: unknown): boolean {
   const { 0: checksum, 1: paths, 2: changes } = effects
   const targets = resolvePaths(state, paths)
   if (targets === null || checksumOf(changes, targets, NO_SHADOWS) !== checksum) return false
-  // Members differ in what is frozen, because a snapshot doesn't keep that.
+  // A leader that has restored a snapshot may change an object that is still frozen here.
   if (!isWritable(changes, targets)) return thaw(state) && applyEffects(state, parsed)
   writeChanges(effects, targets, null)
   return true

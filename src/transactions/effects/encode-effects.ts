@@ -11,6 +11,7 @@ import { type Leaf, SHAPES } from '../views/tables.js'
 import { checksumOf } from './checksum.js'
 import type { Change, KeyedChange, ListChange, ParsedEffects, SpliceCells, Targets } from './effects-format.js'
 import { addsData } from './growth.js'
+import { isWritable } from './writable.js'
 
 /** The net changes of one transaction. */
 export interface Effects {
@@ -26,7 +27,7 @@ export interface Effects {
 
 /**
  * Returns null if the transaction changed nothing.
- * @throws TypeError if it stored a value that can't be stored
+ * @throws TypeError if it stored a value that can't be stored, or changed a frozen object
  */
 export function encodeEffects(scope: Scope, state: object): Effects | null {
   const handles = changedHandlesOf(scope)
@@ -39,6 +40,10 @@ export function encodeEffects(scope: Scope, state: object): Effects | null {
     const table = new TableWriter(encoder)
     changes = encoder.changesOf(handles, table)
     rows = table.rows()
+  }
+  // As on plain data. Other records may share such an object as a constant, and would get the change too.
+  if (!isWritable(changes, encoder.targets)) {
+    refuseOperation('change a frozen, sealed or read-only object of the state', 'replace it with a copy')
   }
   const parsed: ParsedEffects = [checksumOf(changes, encoder.targets, scope.shadows), encoder.paths, changes]
   if (rows !== null) parsed.push(rows)

@@ -234,14 +234,9 @@ describe('a state that apply has built', () => {
     expect(describeGraph(state)).toBe(describeGraph(twin))
   })
 
-  it('frozen objects and arrays can be changed, as on a member that has restored them', () => {
-    const state = createState()
-    commit(state, ({ frozen, frozenList }) => [frozen.n++, frozenList.push(2)])
-    expect([state.frozen.n, state.frozenList]).toEqual([2, [1, 2]])
-    expect([state.root === state, state.objects.has(state.key)]).toEqual([true, true])
-  })
-
   it.each<[string, string, Transaction<State>]>([
+    ['a change of a frozen object', 'frozen', (state) => state.frozen.n++],
+    ['a change of a frozen array', 'frozen', (state) => state.frozenList.push(2)],
     ['a lookup of an object key', 'an object as a key', (state) => state.byObject.get(state.key)],
     ['a lookup of an object member', 'an object as a key', (state) => state.objects.has(state.key)],
     ['a loop that meets an object key', 'an object as a key', (state) => [...state.byObject.values()]],
