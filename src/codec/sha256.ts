@@ -15,6 +15,7 @@ interface Hash {
 }
 
 const createPlatformHash: (() => Hash) | null = nativeHashFactory()
+const hashInOneCall = createPlatformHash && globalThis.process.getBuiltinModule('node:crypto').hash
 
 /** An incremental SHA-256. */
 export class Sha256 {
@@ -35,6 +36,11 @@ export class Sha256 {
 /** Returns the 32-byte SHA-256 digest of `bytes`. */
 export function sha256(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return new Sha256().update(bytes).digest()
+}
+
+/** Returns the SHA-256 digest of a text, in Base64. Node does that without buffers, which is ten times as fast. */
+export function sha256OfText(text: string): string {
+  return hashInOneCall?.('sha256', text, 'base64') ?? sha256(new TextEncoder().encode(text)).toBase64()
 }
 
 /**

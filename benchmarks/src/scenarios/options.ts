@@ -245,7 +245,7 @@ export const BENCHMARKS = {
   },
   transactions: {
     description: 'the rate of a transaction, compared with the same command through apply',
-    defaults: { ...COMMON, rounds: 9, seconds: 0.8, warmUpSeconds: 10, store: BEST_STORE },
+    defaults: { ...COMMON, ...WARM, rounds: 9, seconds: 0.8, store: BEST_STORE },
   },
   'transaction-loops': {
     description: 'loops over many records in a transaction, compared with plain data',

@@ -39,7 +39,7 @@ export function transactionsBenchmark(options: OptionsOf<'transactions'>, progre
     const all = new Map(KINDS.map((name) => [name, Array.from({ length: rounds }, (): Rows => ({}))]))
     for (const load of LOADS) {
       // Each load takes other paths, which V8 has yet to compile.
-      for (const { members } of systems) await measure(members, load, warmUpSeconds / LOADS.length)
+      for (const { members } of systems) await measure(members, load, warmUpSeconds / LOADS.length / 2)
       const turns = await inTurns(systems, { rounds, progress }, ({ members }) => measure(members, load, seconds))
       for (const name of KINDS) all.get(name)?.forEach((rows, round) => Object.assign(rows, turns.get(name)?.[round]))
     }

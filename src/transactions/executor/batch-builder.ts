@@ -55,8 +55,9 @@ export class BatchBuilder {
   readonly #maxLength: number
   readonly #callers: string[] = []
   readonly #newKeys = new Map<string, KeptOutcome>()
-  #calls = ''
-  #callersLength = 0
+  readonly #calls: string[] = []
+  /** The characters of the callers and the calls. */
+  #length = 0
   #keyBytes = 0
   #addsData = false
 
@@ -70,7 +71,7 @@ export class BatchBuilder {
 
   /** Whether another request is worth running. */
   get hasRoom(): boolean {
-    return this.#calls.length < this.#maxLength && this.added[0]?.runsAlone !== true && !this.isBroken
+    return this.#length < this.#maxLength && this.added[0]?.runsAlone !== true && !this.isBroken
   }
 
   /** Runs a request. Unless it is added, it leaves no trace. */
@@ -90,11 +91,12 @@ export class BatchBuilder {
     if (effects?.addsData === true && this.#rules.noSpace !== null) return this.#rules.noSpace
     if (effects !== null && !this.#accept(effects)) return unfitEffects(transaction)
     if (newKey !== null) this.#newKeys.set(newKey, { fingerprint, outcome, value })
-    if (known < 0) this.#callersLength += JSON.stringify(caller).length + 1
+    if (known < 0) this.#length += JSON.stringify(caller).length + 1
     if (known < 0) this.#callers.push(caller)
     this.#keyBytes += keyBytes
     this.#addsData ||= effects?.addsData === true
-    this.#calls += this.added.length === 0 ? text : `,${text}`
+    this.#calls.push(text)
+    this.#length += text.length + 1
     this.added.push(queued)
     return 'added'
   }
@@ -109,7 +111,7 @@ export class BatchBuilder {
       ttlMs: this.#rules.keys.ttlMs,
       addsData: this.#addsData,
       fields,
-      calls: `[${JSON.stringify(this.#callers)},[${this.#calls}]]`,
+      calls: `[${JSON.stringify(this.#callers)},[${this.#calls.join()}]]`,
     })
   }
 
@@ -157,7 +159,7 @@ export class BatchBuilder {
   }
 
   #checkSize(transaction: string, text: string): Verdict | null {
-    if (this.#callersLength + this.#calls.length + text.length <= this.#maxLength) return null
+    if (this.#length + text.length <= this.#maxLength) return null
     const { maxCallBytes } = this.#rules
     const bytes = excessBytesOf(text, maxCallBytes)
     if (bytes !== null) return effectsTooLarge(transaction, bytes, maxCallBytes)

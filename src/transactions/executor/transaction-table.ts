@@ -21,14 +21,13 @@ export class TransactionTable {
   readonly names: readonly string[]
   /** The transaction of this table that is running; null if there is none. */
   running: string | null = null
-  readonly #given: object
+  /** Bound to the table, so that one can call another through `this`. */
   readonly #byName: ReadonlyMap<string, Transactions<never>[string]>
   /** Created on first use. */
   #timeLimit: TimeLimit | null | undefined
 
   constructor(given: Transactions<never>) {
-    this.#given = given
-    this.#byName = new Map(Object.entries(given))
+    this.#byName = new Map(Object.entries(given).map(([name, transaction]) => [name, transaction.bind(given)]))
     this.names = [...this.#byName.keys()]
   }
 
@@ -47,7 +46,7 @@ export class TransactionTable {
    * @param limitMs - null for no limit
    */
   run(draft: Draft, name: string, input: string, limitMs: number | null): RunResult {
-    const transaction = (this.#byName.get(name) as Transactions<never>[string]).bind(this.#given)
+    const transaction = this.#byName.get(name) as Transactions<never>[string]
     this.running = name
     current.name = name
     try {

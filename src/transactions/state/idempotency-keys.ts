@@ -1,6 +1,6 @@
 // The table of idempotency keys. It maps each key to one JSON text of its expiry, fingerprint, outcome and value,
 // because a million small objects would take twice the heap. Keys are in the order of their first use.
-import { sha256 } from '../../codec/sha256.js'
+import { sha256OfText } from '../../codec/sha256.js'
 import { canonicalText } from '../values/value-text.js'
 import type { Outcome } from './batch-format.js'
 
@@ -20,17 +20,15 @@ type StoredKey = readonly [expiresAt: number, fingerprint: string, outcome: Outc
 const ENTRY_BYTES = 96
 /** The characters of a stored text beside its value. */
 export const STORED_OVERHEAD_LENGTH = 44
-const FINGERPRINT_BYTES = 16
+/** 132 bits in Base64. */
+const FINGERPRINT_LENGTH = 22
 /** The most keys that one batch removes. */
 const MAX_EXPIRED_PER_BATCH = 10_000
 const BEYOND_LATIN_1 = /[^\u0000-\u00ff]/
 
-const utf8 = new TextEncoder()
-
 /** Hashes a call, whatever the order of the keys in its input. */
 export function fingerprintOf(transaction: string, input: unknown): string {
-  const hash = sha256(utf8.encode(JSON.stringify(transaction) + canonicalText(input)))
-  return hash.subarray(0, FINGERPRINT_BYTES).toBase64({ omitPadding: true })
+  return sha256OfText(JSON.stringify(transaction) + canonicalText(input)).slice(0, FINGERPRINT_LENGTH)
 }
 
 /** Returns what a key counts against the budget: about its size on the heap. */

@@ -31,6 +31,8 @@ interface Row {
 export function canonicalText(value: unknown): string {
   if (!isObject(value)) return JSON.stringify(primitiveCellOf(value))
   const rows = rowsOf(value)
+  // Most inputs are one flat object.
+  if (rows[0]?.references.length === 0) return JSON.stringify([rows[0].cells])
   const texts = mergeEqualRows(rows)
   return texts === null ? JSON.stringify(['cyclic', ...rows.map((row) => row.cells)]) : `[${texts.join(',')}]`
 }

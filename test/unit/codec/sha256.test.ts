@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { PlainSha256, Sha256, sha256 } from '../../../src/codec/sha256.js'
+import { PlainSha256, Sha256, sha256, sha256OfText } from '../../../src/codec/sha256.js'
 
 const bytesOf = (text: string) => new TextEncoder().encode(text)
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
@@ -79,5 +79,6 @@ describe('sha256', () => {
     const fresh = await import('../../../src/codec/sha256.js')
     expect(asked).toHaveBeenCalledWith('node:crypto')
     expect(hex(fresh.sha256(bytesOf('abc')))).toBe(VECTORS[1][1])
+    expect(fresh.sha256OfText('é𝄞')).toBe(sha256OfText('é𝄞'))
   })
 })
