@@ -16,12 +16,12 @@ interface BankLoad {
 }
 
 const KINDS: readonly BankKind[] = ['transactions', 'apply']
-const WARM_UP: BankLoad = { name: '64 on all members', callers: 64, isSpread: true, isKeyed: false }
+const KEYS_WARM_UP_SECONDS = 4
 // Keys come last, because they stay in the state.
 const LOADS: readonly BankLoad[] = [
   { name: '1 caller', callers: 1, isSpread: false, isKeyed: false },
   { name: '64 on the leader', callers: 64, isSpread: false, isKeyed: false },
-  WARM_UP,
+  { name: '64 on all members', callers: 64, isSpread: true, isKeyed: false },
   { name: '1,024 on all members', callers: 1_024, isSpread: true, isKeyed: false },
   { name: '64 on all members, with keys', callers: 64, isSpread: true, isKeyed: true },
 ]
@@ -31,15 +31,17 @@ export function transactionsBenchmark(options: OptionsOf<'transactions'>, progre
   return inSandbox(directory, async (sandbox) => {
     const systems: { readonly name: BankKind; readonly members: readonly BankMember[] }[] = []
     for (const name of KINDS) {
-      progress(`${name} warms up for ${warmUpSeconds} s`)
-      const members = await startBank(sandbox, { kind: name, accountCount: INITIAL_ACCOUNTS, store })
-      await measure(members, WARM_UP, warmUpSeconds)
-      systems.push({ name, members })
+      systems.push({ name, members: await startBank(sandbox, { kind: name, accountCount: INITIAL_ACCOUNTS, store }) })
+    }
+    progress(`each cluster warms up for ${warmUpSeconds} s`)
+    // In turns, because V8 shrinks the heap of a process that idles for long. Each load takes other paths.
+    const unkeyed = LOADS.filter(({ isKeyed }) => !isKeyed)
+    for (let second = 0; second < warmUpSeconds; second++) {
+      for (const { members } of systems) await measure(members, unkeyed[second % unkeyed.length] as BankLoad, 1)
     }
     const all = new Map(KINDS.map((name) => [name, Array.from({ length: rounds }, (): Rows => ({}))]))
     for (const load of LOADS) {
-      // Each load takes other paths, which V8 has yet to compile.
-      for (const { members } of systems) await measure(members, load, warmUpSeconds / LOADS.length / 2)
+      for (const { members } of systems) await measure(members, load, load.isKeyed ? KEYS_WARM_UP_SECONDS : seconds)
       const turns = await inTurns(systems, { rounds, progress }, ({ members }) => measure(members, load, seconds))
       for (const name of KINDS) all.get(name)?.forEach((rows, round) => Object.assign(rows, turns.get(name)?.[round]))
     }
