@@ -304,6 +304,8 @@ describe('flow control per peer', () => {
     const { stage: sim, b, news } = await three()
     const heard = receivedBy(b)
     setPeerStatus(sim, ['a', 'b'], 'closed')
+    // A reply would show that the peer is still connected.
+    sim.network.isLost = ({ message }) => message.type === 'readIndexResponse'
     news.send('old')
     await sim.run(1_000)
     news.send('new')
