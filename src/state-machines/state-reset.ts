@@ -58,7 +58,7 @@ function captureEncoded(state: object): Reset | null {
     const pieces = finish(encodeTable(state))
     return (onReplaced) => {
       if (!Object.isExtensible(state)) return false
-      replaceFields(state, finish(decodeTable(new MsgpackReader(joined(pieces)), state)))
+      replaceFromTable(state, pieces)
       onReplaced()
       return true
     }
@@ -66,6 +66,11 @@ function captureEncoded(state: object): Reset | null {
     // The state holds a value that can't be encoded. Its first snapshot reports that.
     return null
   }
+}
+
+/** Gives the state new objects, from the result of `encodeTable`. */
+export function replaceFromTable(state: object, pieces: readonly Uint8Array[]): void {
+  replaceFields(state, finish(decodeTable(new MsgpackReader(joined(pieces)), state)))
 }
 
 /**

@@ -1,4 +1,5 @@
 // The limits of calls. docs/reference/transactions.md states them.
+import { CHANNEL_LIMITS } from '../node/channels/limits.js'
 import type { TransactionHost } from '../node/layer-access.js'
 
 /** The most calls that may be pending on one member, and that may wait in the leader's queue. */
@@ -7,8 +8,6 @@ export const MAX_CALLS = 16_384
 export const MAX_INPUT_LENGTH: number = 32 * 1024 * 1024
 export const MAX_KEY_LENGTH = 256
 
-/** The most that a channel's message can carry. */
-const MAX_MESSAGE_BYTES = 1_000_000
 /** What a message or a batch takes beside its calls, without the names of the parts. */
 const ENVELOPE_BYTES = 256
 /** What each level of `combine` adds to that, without its name. */
@@ -21,7 +20,7 @@ const utf8 = new TextEncoder()
 /** Returns the most bytes that one call's request may take, and also its effects and result. */
 export function maxCallBytes({ commandBytes, path }: Pick<TransactionHost, 'commandBytes' | 'path'>): number {
   const pathBytes = path.reduce((sum, name) => sum + PART_BYTES + 2 * name.length, 0)
-  return Math.max(0, Math.min(commandBytes, MAX_MESSAGE_BYTES) - ENVELOPE_BYTES - pathBytes)
+  return Math.max(0, Math.min(commandBytes, CHANNEL_LIMITS.messageBytes) - ENVELOPE_BYTES - pathBytes)
 }
 
 /** Returns the size of a text in UTF-8 if that exceeds `maxBytes`; otherwise null. */

@@ -1,10 +1,8 @@
 // Checks that effects can be written. `apply` or a migration may have put a frozen object into the state, and a write
 // that threw would leave the effects half applied.
-import { joined } from '../../base/values.js'
 import { finish } from '../../node/application/steps.js'
-import { decodeTable } from '../../state-machines/decode-table.js'
-import { MsgpackReader } from '../../state-machines/msgpack-reader.js'
-import { encodeTable, replaceFields } from '../../state-machines/state-table.js'
+import { replaceFromTable } from '../../state-machines/state-reset.js'
+import { encodeTable } from '../../state-machines/state-table.js'
 import type { Cell } from '../values/cells.js'
 import { SHAPES } from '../views/tables.js'
 import type { Change, Targets } from './effects-format.js'
@@ -35,8 +33,7 @@ export function thaw(state: object): boolean {
   const fields = Object.values(Object.getOwnPropertyDescriptors(state))
   if (!Object.isExtensible(state) || fields.some(({ configurable }) => configurable !== true)) return false
   try {
-    const reader = new MsgpackReader(joined(finish(encodeTable(state))))
-    replaceFields(state, finish(decodeTable(reader, state)))
+    replaceFromTable(state, finish(encodeTable(state)))
     return true
   } catch {
     // The state holds a value that can't be encoded. Its next snapshot reports that.

@@ -91,8 +91,10 @@ export class BatchBuilder {
     if (effects?.addsData === true && this.#rules.noSpace !== null) return this.#rules.noSpace
     if (effects !== null && !this.#accept(effects)) return unfitEffects(transaction)
     if (newKey !== null) this.#newKeys.set(newKey, { fingerprint, outcome, value })
-    if (known < 0) this.#length += JSON.stringify(caller).length + 1
-    if (known < 0) this.#callers.push(caller)
+    if (known < 0) {
+      this.#callers.push(caller)
+      this.#length += JSON.stringify(caller).length + 1
+    }
     this.#keyBytes += keyBytes
     this.#addsData ||= effects?.addsData === true
     this.#calls.push(text)
